@@ -166,3 +166,13 @@ fn every_built_in_scenario_has_its_headline() {
     });
     expect_file!["headlines.golden"].assert_eq(&String::from_iter(lines));
 }
+
+#[test]
+fn a_misuse_of_a_sound_lock_is_told_as_it_happened() {
+    let with_steps =
+        |steps| answer(&format!("lock.kind = 'redisson'\nclient = [{{ name = 'A', count = 2, steps = {steps} }}]"));
+    let split = with_steps("['lock', 'read', 'unlock', '1s', 'lock', 'write', 'unlock']");
+    assert!(split.contains("unlocked between its read and its write"), "{split}");
+    let unbalanced = with_steps("['lock', 'lock', 'read', 'write', 'unlock']");
+    assert!(!unbalanced.contains("gave up the lock") && !unbalanced.contains("Stop the renewal"), "{unbalanced}");
+}

@@ -10,7 +10,7 @@ use crate::trace::Trace;
 /// Returns what the headline does not say already.
 pub fn explain(trace: &Trace, setback: Setback) -> Option<Text> {
     if let Setback::Failed { client, effect, .. } = setback {
-        return futile_retry(trace, client, effect);
+        return store_error(trace, effect).or_else(|| futile_retry(trace, client, effect));
     }
     let lease = setback.idle_lease()?;
     let name = trace.name(lease.holder);
@@ -21,6 +21,13 @@ pub fn explain(trace: &Trace, setback: Setback) -> Option<Text> {
         )),
         Absence::Stalled | Absence::Left => None,
     }
+}
+
+/// Quotes the error, such as a deadlock, that the last attempt at an effect got.
+fn store_error(trace: &Trace, id: EffectId) -> Option<Text> {
+    let last = trace.requests(0..NEVER).rfind(|request| request.effect.id == Some(id))?;
+    let Outcome::Failed { error } = &last.effect.outcome else { return None };
+    Some(tr!("The store answered `{error}`.", error))
 }
 
 /// Finds a retry that read the same version again, inside the transaction of the rejected write.

@@ -124,6 +124,12 @@ impl<'a> Analysis<'_, 'a> {
         let base = trace.base_of(request).filter(|base| base.position < hold.entered)?;
         let at = trace.time(base.position);
         let claim = match base.effect.access {
+            Access::Read if trace.hold_of(base.effect).is_some_and(|earlier| earlier.lock == hold.lock) => {
+                Statement::new(
+                    tr!("{name} wrote a value based on its read at {at}, but had unlocked in between.", name, at),
+                    tr!("{name} unlocked between its read and its write.", name),
+                )
+            }
             Access::Read => Statement::new(
                 tr!("{name} wrote a value based on its read at {at}, which was before it acquired the lock.", name, at),
                 tr!("{name} read the value before it took the lock, and relied on it afterwards.", name),

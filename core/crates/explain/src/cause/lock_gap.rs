@@ -24,7 +24,8 @@ pub fn add_to<'a>(cause: TracedCause<'a>, trace: &Trace, one: Request, other: Re
 /// Names the keys of two critical sections, as a clause.
 pub fn different_keys(trace: &Trace, one: &Hold, other: &Hold) -> Text {
     let [first, second] = [one, other].map(|hold| trace.header.locks[usize::from(hold.lock.0)].key.as_str());
-    tr!("they held different locks, `{first}` and `{second}`", first, second)
+    let [name, rival] = [one, other].map(|hold| trace.name(hold.client));
+    tr!("they held different locks ({name} had `{first}`, and {rival} had `{second}`)", name, first, rival, second)
 }
 
 /// Returns whether the client of `own` also held the lock of `other` at some time during `own`.

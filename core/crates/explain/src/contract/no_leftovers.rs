@@ -168,8 +168,14 @@ impl<'a> Leak<'_, 'a> {
 
     /// Finds that renewals kept the lease alive after a release or a failed acquire.
     fn renewed_after_release(&self) -> Option<TracedCause<'a>> {
-        // If the application never unlocked, the lock is not at fault.
-        if self.operation.phase != Phase::Release && self.operation.has_succeeded() {
+        // If the application never unlocked, or less often than it locked, the lock is not at fault.
+        let Leak { trace, lease, operation, .. } = *self;
+        let is_inner = trace
+            .hold_at(lease.holder, Some(lease.lock), operation.start)
+            .is_some_and(|hold| hold.contains(operation.end));
+        if (operation.phase == Phase::Release && is_inner)
+            || (operation.phase != Phase::Release && operation.has_succeeded())
+        {
             return None;
         }
         let claim = Statement::new(
