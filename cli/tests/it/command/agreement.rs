@@ -34,8 +34,8 @@ fn a_guard_that_the_lock_implies_is_named_in_every_format() {
     let both = run(&["--lock", "token-lua,etcd"]);
     assert!(both.contains("✗ Data corrupted: B's update was lost etcd+fencing "), "{both}");
     for (format, text) in [
-        ("text", "fencing, implied by etcd"),
-        ("html", "fencing, implied by etcd"),
+        ("text", "assumes a fencing check"),
+        ("html", "assumes a fencing check"),
         ("json", "\"implied_guard\": \"fencing\""),
         ("junit", "implied fencing guard"),
         ("svg", "implied fencing guard"),

@@ -33,8 +33,8 @@ pub fn malformed_override(setting: &str) -> Error {
 
 pub fn implied_guard(guard: &str, lock: &str) -> Text {
     tr!(
-        "{guard}, implied by {lock} because the scenario sets no guard. If your resource does not check the lock's \
-         tokens, use --set resource.guard=none.",
+        "This run assumes a {guard} check in your store, because {lock} issues tokens. If it has none, \
+         use --set resource.guard=none.",
         guard,
         lock
     )
