@@ -50,7 +50,7 @@ fn skipped_runs_pass_but_get_a_headline_and_a_fix() {
     expect![[r#"
         Data intact, but 8 of 10 runs were skipped: A's lock outlived A by 4 h
         A crashed before it could unlock, so the lock stayed taken for the rest of its lease.
-        Shorten the TTL to 30 s and renew the lease during the work (as `watchdog` does). No run is then skipped because of the crash. A long pause can outlast the shorter lease."#]].assert_eq(&answer(ORPHAN));
+        Shorten the TTL to 30 s and renew the lease with a watchdog. No run is then skipped because of the crash. A long pause can outlast the shorter lease."#]].assert_eq(&answer(ORPHAN));
     assert_eq!((result(ORPHAN).passed(), result(ORPHAN).verdict()), (Some(true), Some(RunVerdict::NoViolations)));
     assert_eq!(result(&format!("ruled_out = ['lease']\n{ORPHAN}")).checked().unwrap().fix.get(), None);
 }
@@ -89,7 +89,7 @@ fn a_pass_is_narrow_with_less_than_five_percent_of_the_lease_left() {
     let working = |time| with_rival("kind = 'token-lua'", "starts = '1s'", "").replace("9s", time);
     expect![[r#"
         No violations, but only just: A's lease had 1 ms left
-        Renew the lease during the work (as `watchdog` does). The same run then has time to spare."#]]
+        Renew the lease with a watchdog. The same run then has time to spare."#]]
     .assert_eq(&answer(&working("10s")));
     assert!(matches!(setback(&working("9.51s")), Some(Setback::NearMiss { .. })));
     assert_eq!(setback(&working("9.5s")), None);

@@ -113,7 +113,7 @@ fn the_cause_names_a_missing_lock_and_mismatched_keys() {
     for (text, phrase) in [
         (input!("unlocked-callback"), "No lock kept them apart"),
         (built_in("tasks/order-status"), "without holding the lock"),
-        (built_in("tour/different-keys"), "different locks, `"),
+        (built_in("tour/different-keys"), "different locks ("),
     ] {
         let cause = &run(text).explanation.causes[0];
         assert!(cause.summary.english().contains(phrase), "{cause:?}");
