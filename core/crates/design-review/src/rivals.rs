@@ -11,7 +11,7 @@ use locklab_edits::role::{Role, scenario_with};
 use locklab_edits::{System, replace_cell, work_time};
 use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, LockId};
-use locklab_history::{CellId, ClientStep, ResourceKind};
+use locklab_history::{CellId, ResourceKind};
 use locklab_scenario::{ClientSettings, Scenario};
 
 /// How many times faster than the holder a [`Rival::Faster`] works.
@@ -24,9 +24,9 @@ pub(super) enum Rival {
     Peer(ClientId),
     /// The same steps for a different operation on the same data.
     Different,
-    /// Like `Different`, but with rows or a status of its own, as another user or order has. A limit of one coupon for
-    /// each user stops `Different` before it can race for the stock.
-    Neighbor,
+    /// Like `Different`, but it shares only the resource with this index, as two buyers share a stock but not a wallet.
+    /// With one wallet, its row lock would keep them from racing for the stock.
+    Neighbor(usize),
     /// A second request for the holder's own operation.
     Repeat,
     /// Like `Different` or, if operations share no data, like `Repeat`, but with much less work.
@@ -46,8 +46,9 @@ pub(super) struct Pairing {
 /// once: two buyers of item 1 would test the same as two buyers of item 2.
 pub(super) fn pairings(system: &System, roles: &[Role]) -> Vec<(Pairing, Scenario)> {
     let peers = roles.iter().map(|role| Rival::Peer(role.id));
+    let neighbors = (0..system.scenario.resources.len()).map(Rival::Neighbor);
     let (mut pairings, mut shapes) = (Vec::new(), Vec::new());
-    for rival in peers.chain([Rival::Different, Rival::Neighbor, Rival::Repeat, Rival::Faster, Rival::Nobody]) {
+    for rival in peers.chain([Rival::Different, Rival::Repeat, Rival::Faster, Rival::Nobody]).chain(neighbors) {
         for holder in roles {
             let Some(mut scenario) = scenario(system, roles, holder, rival) else { continue };
             // A visibility timeout needs a worker for each delivery. Beside a rival, `Repeat` stands in for those.
@@ -103,7 +104,7 @@ fn scenario(system: &System, roles: &[Role], holder: &Role, rival: Rival) -> Opt
             Some(scenario_with(system, &[holder, peer]))
         }
         Rival::Different => different(system, holder, holder),
-        Rival::Neighbor => neighbor(system, holder),
+        Rival::Neighbor(shared) => neighbor(system, holder, shared),
         Rival::Repeat => repeat(system, holder, holder),
         Rival::Faster if work_time(&holder.client) > Span::ZERO => {
             let fast = holder.with_work(|span| Span(span.0.div_ceil(SPEED_UP)));
@@ -165,13 +166,17 @@ fn different(system: &System, holder: &Role, rival: &Role) -> Option<Scenario> {
     Some(scenario)
 }
 
-/// Returns `None` unless the holder has both cells of its own and shared ones.
-fn neighbor(system: &System, holder: &Role) -> Option<Scenario> {
+/// Returns `None` unless the holder both reads and updates the `shared` resource, and has other data that may differ.
+fn neighbor(system: &System, holder: &Role, shared: usize) -> Option<Scenario> {
     let mut scenario = different(system, holder, holder)?;
-    let rival = &scenario.clients[1];
-    let (own, shared): (BTreeSet<CellId>, BTreeSet<CellId>) =
-        rival.cells().partition(|cell| is_own(&scenario, rival, *cell));
-    if own.is_empty() || shared.is_empty() {
+    let (rival, owners, kind) = (&scenario.clients[1], resource_indexes(&scenario), scenario.resources[shared].kind);
+    let is_shared = |cell: CellId| owners[usize::from(cell.0)] == shared;
+    let steps = Vec::from_iter(rival.steps.iter().filter(|step| step.cell(rival.cell).is_some_and(is_shared)));
+    let can_race = steps.iter().any(|step| step.is_read()) && steps.iter().any(|step| step.is_update());
+    let own = BTreeSet::from_iter(
+        rival.cells().filter(|cell| !is_shared(*cell) && may_differ(&scenario, rival, *cell, kind)),
+    );
+    if !can_race || own.is_empty() {
         return None;
     }
     // A new cell renumbers only the later ones.
@@ -182,13 +187,20 @@ fn neighbor(system: &System, holder: &Role) -> Option<Scenario> {
     Some(scenario)
 }
 
-/// Returns whether a cell belongs to one user or order: its status, its rows, or the parent row that is locked for them.
-fn is_own(scenario: &Scenario, client: &ClientSettings, cell: CellId) -> bool {
-    let is_of_kind = |cell, kind| scenario.cell(cell).is_some_and(|(_, resource)| resource.kind == kind);
-    let mut steps = client.steps.iter().filter(|step| step.cell(client.cell) == Some(cell));
-    let is_parent = steps.all(|step| matches!(step, ClientStep::Read { for_update: true, .. }))
-        && client.cells().any(|other| is_of_kind(other, ResourceKind::Rows));
-    is_of_kind(cell, ResourceKind::Status) || is_of_kind(cell, ResourceKind::Rows) || is_parent
+/// Returns whether two requests that share a resource of the kind `shared` may each have a `cell` of their own.
+fn may_differ(scenario: &Scenario, client: &ClientSettings, cell: CellId, shared: ResourceKind) -> bool {
+    use ResourceKind::{Cache, Job, Ledger, Register, Rows, Status, Stock, Work};
+    let kind_of = |cell| scenario.cell(cell).expect("a step's cell exists").1.kind;
+    match (shared, kind_of(cell)) {
+        // Requests for one order or job concern the same data throughout.
+        (Status | Job | Work | Cache, _) | (_, Job | Work | Cache) => false,
+        (Rows, other) => other == Rows,
+        // A row that is only locked is the parent of the client's rows, if it has any, or else of the shared data.
+        (Stock | Ledger | Register, _) => {
+            let is_updated = client.steps.iter().any(|step| step.is_update() && step.cell(client.cell) == Some(cell));
+            is_updated || client.cells().any(|other| kind_of(other) == Rows)
+        }
+    }
 }
 
 /// Returns another cell of the same resource. If there is none, adds one, which renumbers the later cells.

@@ -88,6 +88,9 @@ fn of_lock(measured: &MeasuredSystem) -> Vec<Text> {
     if !system.takes_lock() {
         return clauses;
     }
+    if system.updated_resources().len() > 1 && system.scenario.lock.keys.len() == 1 {
+        clauses.push(tr!("requests that share any data use the same lock key, even for different users"));
+    }
     if system.scenario.stores_in(ResourceStore::Database) {
         clauses.extend(lock.is_session_scoped().then(|| tr!("the writes use the connection that holds the lock")));
         clauses

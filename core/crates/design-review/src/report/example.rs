@@ -119,7 +119,9 @@ fn differences_from_file(system: &System, trial: &Trial) -> Vec<Text> {
     });
     let rival = trial.rival().and_then(|rival| match rival {
         Rival::Different if system.is_job() => Some(tr!("a different operation uses the same data")),
-        Rival::Neighbor => Some(tr!("the requests are for different users or orders")),
+        Rival::Neighbor(shared) => {
+            Some(tr!("two requests have only {name} in common", name = data_name(&system.scenario.resources[shared])))
+        }
         Rival::Repeat => Some(tr!("the same request arrives twice")),
         Rival::Faster => Some(tr!("another request is much faster")),
         Rival::Nobody if system.is_job() => Some(tr!("no second request comes")),
