@@ -78,7 +78,7 @@ fn a_mistake_in_a_listing_is_noticed() {
                 version.with_mistake("+ if no row matched: go back to the SELECT\n", ""),
                 version.with_mistake("  if there is no row: unlock, return an error\n", ""),
                 version.with_mistake("unlock, return", "return"),
-                keys.with_mistake("ROLLBACK, go on after the next COMMIT", "go on"),
+                keys.with_mistake("ROLLBACK, jump past the COMMIT below", "go on"),
                 keys.with_mistake("varbinary", "varchar"),
                 guarded(Guard::Fencing, store).with_mistake("CLIENT_FOUND_ROWS", "any flags"),
                 locked("for-update", store).with_mistake(" FOR UPDATE", ""),

@@ -204,7 +204,7 @@ fn action(text: &str, otherwise: &[Action]) -> Action {
         ["unlock"] => Action::Unlock,
         ["go", "on"] => Action::GoOn,
         ["use", value] => Action::Use(value.into()),
-        ["go", "on", "after", "the", "next", verb] => Action::SkipPast(verb.into()),
+        ["jump", "past", "the", verb, "below"] => Action::SkipPast(verb.into()),
         ["go", "back", "to", "the", verb] | ["go", "back", "to", "the", "first" | "second", verb] => {
             Action::GoBack { verb: verb.into(), index: text.contains("second").into(), otherwise: otherwise.to_vec() }
         }

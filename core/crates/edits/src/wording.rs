@@ -28,7 +28,8 @@ pub fn advice(current: &System, design: &System) -> Text {
     if design.changes.is_empty() {
         return tr!("stay with your design");
     }
-    let kept = (current.takes_lock() && design.lock.name == current.lock.name).then(|| keep(&current.lock));
+    let kept = (current.takes_lock() && design.lock.name == current.lock.name)
+        .then(|| tr!("keep {lock}", lock = own_lock_name(&current.lock)));
     join_with_and(kept.into_iter().chain(clauses(current, design)).collect())
 }
 
@@ -41,7 +42,7 @@ pub fn edits(current: &System, design: &System) -> Text {
 pub fn edit(current: &System, design: &System, change: &DesignChange) -> Text {
     match change {
         DesignChange::MoveInside(MisplacedStep::Begin) => tr!("take the lock before the transaction begins"),
-        DesignChange::MoveInside(MisplacedStep::Read) => tr!("move the read inside the lock"),
+        DesignChange::MoveInside(MisplacedStep::Read) => tr!("hold the lock from the read to the write"),
         DesignChange::MoveInside(MisplacedStep::Write) => tr!("move the write inside the lock"),
         DesignChange::MoveInside(MisplacedStep::Commit) => tr!("commit before the unlock"),
         DesignChange::MoveInside(MisplacedStep::Work) => tr!("do the work inside the lock"),
@@ -93,9 +94,9 @@ pub fn edit(current: &System, design: &System, change: &DesignChange) -> Text {
         DesignChange::Reset(key) if key == "on_resource_timeout" => tr!("stop if a request times out"),
         DesignChange::Reset(key) => tr!("remove `{key}`", key),
         DesignChange::Lock(new) if new.is_no_op() => tr!("remove the lock"),
-        DesignChange::Lock(new) if !current.takes_lock() => tr!("add the lock {new}", new = new_lock_name(new)),
+        DesignChange::Lock(new) if !current.takes_lock() => tr!("lock with {new}", new = new_lock_name(new)),
         DesignChange::Lock(new) => {
-            tr!("replace {lock} with {new}", lock = lock_name(&current.lock), new = new_lock_name(new))
+            tr!("replace {lock} with {new}", lock = own_lock_name(&current.lock), new = new_lock_name(new))
         }
     }
 }
@@ -206,10 +207,10 @@ fn updated_cells(system: &System) -> Vec<Option<CellId>> {
 }
 
 /// A name such as "v4 (token-lua)" means nothing to a colleague who gets only the recommendation.
-fn keep(lock: &LockSpec) -> Text {
+fn own_lock_name(lock: &LockSpec) -> Text {
     match locklab_locks::version(&lock.name) {
-        Some(_) => tr!("keep your Redis lock"),
-        None => tr!("keep {lock}", lock = lock_name(lock)),
+        Some(_) => tr!("your Redis lock"),
+        None => lock_name(lock),
     }
 }
 
@@ -220,5 +221,5 @@ fn lock_name(lock: &LockSpec) -> Text {
 /// The reader may not know our name for a lock that is not in the file. A row lock goes by its SQL.
 fn new_lock_name(lock: &LockSpec) -> Text {
     let is_row_lock = lock.is_built_in() && lock.is_transaction_scoped() && lock.uses_lock_table();
-    if is_row_lock { tr!("`FOR UPDATE` on a lock table") } else { lock_name(lock) }
+    if is_row_lock { tr!("`FOR UPDATE` on a row in a table of locks") } else { lock_name(lock) }
 }

@@ -113,7 +113,8 @@ impl<T: Localize> Localize for Vec<T> {
 /// Trims the spaces around `和` unless it is next to a Latin letter, a digit or code in backticks.
 fn trim_conjunction<'a>(and: &'a str, leading: &[String], last: &str) -> &'a str {
     let before = leading.last().and_then(|word| word.chars().next_back());
-    if before.is_some_and(is_latin) || last.starts_with(is_latin) { and } else { and.trim() }
+    let and = if before.is_some_and(is_latin) { and } else { and.trim_start() };
+    if last.starts_with(is_latin) { and } else { and.trim_end() }
 }
 
 #[cfg(test)]

@@ -107,7 +107,7 @@ impl CheckedRun {
         let is_unsafe =
             self.ending() == Ending::LockFailed && self.report.verdict(Property::MutualExclusion).is_violated();
         (is_unsafe && self.replay_code.is_some())
-            .then(|| tr!("No fix was tested, because this run did no damage. Try `locklab review`."))
+            .then(|| tr!("No fix was tested, because this run put no data at stake. Try `locklab review`."))
     }
 
     fn write_explanation(&self, doc: &mut Document, fix: Option<Text>) {

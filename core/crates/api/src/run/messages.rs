@@ -33,7 +33,7 @@ pub fn malformed_override(setting: &str) -> Error {
 
 pub fn implied_guard(guard: &str, lock: &str) -> Text {
     tr!(
-        "This run assumes a {guard} check in your store, because {lock} issues tokens. If it has none, \
+        "With `{lock}`, this run assumes a {guard} check in your store. To simulate a store without one, \
          use --set resource.guard=none.",
         guard,
         lock

@@ -5,6 +5,7 @@
 use locklab_compare::Protection;
 use locklab_edits::System;
 use locklab_edits::wording::assumption;
+use locklab_history::time::Span;
 use locklab_history::{ClientStep, Rejects, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
@@ -43,6 +44,8 @@ fn of_data(system: &System) -> Vec<Text> {
         });
     }
     clauses.extend(isolation(system));
+    let retries = system.writers().any(|client| client.on_write_rejected.is_retry() || client.redelivery.is_some());
+    clauses.extend((retries && system.longest_work() > Span::ZERO).then(|| tr!("the work is safe to repeat")));
     let locks_row = system.steps().any(|step| matches!(step, ClientStep::Read { for_update: true, .. }));
     if locks_row || (system.lock.is_transaction_scoped() && system.lock.uses_lock_table()) {
         clauses.push(tr!("the row that `FOR UPDATE` locks already exists"));
@@ -97,7 +100,7 @@ fn of_lock(measured: &MeasuredSystem) -> Vec<Text> {
             .extend(lock.is_transaction_scoped().then(|| tr!("the writes run in the transaction that holds the lock")));
     }
     if lock.is_session_scoped() && system.scenario.servers.database.pool_lifetime.is_none() {
-        clauses.push(tr!("no pooler shares the lock's session"));
+        clauses.push(tr!("you do not use transaction pooling, such as PgBouncer's"));
     }
     if measured.has_watchdog {
         clauses.push(match lock.parameter(LockSpec::EXPLICIT_LEASE) {

@@ -62,7 +62,7 @@ fn own_faults(review: &Review) -> Option<Text> {
     let work = current.runnable()?.longest_hold;
     match pause.and_then(|pause| Some((pause, safe_pause(current)?))) {
         Some((pause, margin)) if pause > margin => Some(tr!(
-            "With {work} of work, your lease survives pauses of up to {margin}. You expect {pause}.",
+            "With {work} of work, your lease survives pauses of up to {margin}, but yours last {pause}.",
             work,
             pause,
             margin

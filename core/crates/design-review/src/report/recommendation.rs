@@ -2,8 +2,8 @@
 //!
 //! `current` is the system in the user's file. A `finding` is a design's result under one [`Condition`].
 
-use locklab_edits::wording::{advice, assumption, edit, edits, obstacle};
 use locklab_edits::DesignChange;
+use locklab_edits::wording::{advice, assumption, edit, edits, obstacle};
 use locklab_history::{ClientStep, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{DuplicateCost, StatedKeys};
@@ -149,7 +149,7 @@ fn fallback(review: &Review) -> Option<Text> {
     let (kind, index) = review.fallback?;
     let (next, obstacle) = (&review.entries[index], obstacle(kind));
     if next.system.changes.is_empty() {
-        return Some(tr!("No improvement was found for the case that {obstacle}.", obstacle));
+        return Some(tr!("If {obstacle}, this review has no alternative.", obstacle));
     }
     let advice = edits(&review.entries[0].system, &next.system);
     let is_part_of_best = next.ids.iter().all(|id| review.entries[review.best()].ids.contains(id));
@@ -161,7 +161,7 @@ fn fallback(review: &Review) -> Option<Text> {
     Some(paragraph([
         match is_part_of_best {
             true => tr!("If {obstacle}, just {advice}.", obstacle, advice),
-            false => tr!("If {obstacle}, {advice} instead.", obstacle, advice),
+            false => tr!("If {obstacle}, the alternative is to {advice}.", obstacle, advice),
         },
         risk,
         tr!("To test that, put `ruled_out = [\"{name}\"]` at the top of the scenario.", name = kind.name()),

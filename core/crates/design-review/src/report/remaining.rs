@@ -82,7 +82,7 @@ fn durable_store(review: &Review, best: &ReviewedSystem) -> Option<Text> {
     };
     let durable = &review.entries[review.durable?];
     (durable.runnable().is_some() && losses(durable) < losses(best))
-        .then(|| tr!("No lock protects data that Redis loses, so consider keeping it in a database."))
+        .then(|| tr!("Redis can lose this data under any lock, so consider a database."))
 }
 
 /// States the choice that a call without an idempotency key leaves.

@@ -89,7 +89,7 @@ impl<'a> Analysis<'_, 'a> {
         let Some(hold) = trace.hold_of(effect) else {
             let claim = Statement::new(
                 tr!("{name} used the resource at {at} without holding the lock.", name, at),
-                tr!("{name} used the data without taking the lock.", name),
+                tr!("{name} used the data while it did not hold the lock.", name),
             );
             return Some(CauseKind::Unprotected.at(position, claim));
         };

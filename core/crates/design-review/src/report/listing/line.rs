@@ -145,7 +145,7 @@ impl Action {
             Action::DeleteOwnKey(statement) => tr!("{statement} (only if you inserted it)", statement),
             Action::Use(value) => tr!("listing" => "use {value}", value),
             Action::GoOn => tr!("listing" => "go on"),
-            Action::SkipPast(verb) => tr!("go on after the next {verb}", verb),
+            Action::SkipPast(verb) => tr!("jump past the {verb} below", verb),
             Action::GoBack { target, not_repeated, limit } => limit.apply_to(match &not_repeated[..] {
                 [] => tr!("go back to {target}", target),
                 _ => tr!("go back to {target} but do not repeat {not_repeated}", target, not_repeated),

@@ -72,6 +72,9 @@ fn comments(old: &Side, new: &Side, lines: &[Line]) -> Vec<Text> {
         comments
             .push(tr!("-- operation_id names one action, as in pay-42 or cancel-42. Retries and duplicates share it."));
     }
+    if specs.iter().any(|spec| spec.kind == ResourceKind::Job && spec.store != ResourceStore::Redis) {
+        comments.push(tr!("-- A job's value counts its runs. Put your own UPDATE in its place."));
+    }
     if key_stores.iter().any(|store| *store != ResourceStore::Redis) {
         comments.push(tr!("-- Keep each key until after the last possible retry, including a manual one."));
     }
