@@ -43,8 +43,8 @@ fn main() -> anyhow::Result<()> {
 /// Writes a Brotli copy of the module, which is most of the download.
 fn compress_module(site: &Path) -> anyhow::Result<()> {
     let (module, mut compressed) = (fs::read(site.join("locklab_bg.wasm"))?, Vec::new());
-    // The window of 16 MiB holds the whole module. The highest quality, 11, would slow down every build of the page.
-    let parameters = BrotliEncoderParams { quality: 10, lgwin: 24, ..BrotliEncoderParams::default() };
+    // The window of 16 MiB holds the whole module. It is compressed once and downloaded often, so quality matters.
+    let parameters = BrotliEncoderParams { quality: 11, lgwin: 24, ..BrotliEncoderParams::default() };
     brotli::BrotliCompress(&mut module.as_slice(), &mut compressed, &parameters)?;
     Ok(fs::write(site.join("locklab_bg.wasm.br"), compressed)?)
 }
