@@ -244,7 +244,10 @@ fn each_repair_turns_a_lock_with_a_defect_into_one_without() {
 fn a_limit_for_each_user_does_not_hide_a_race_between_users() {
     let racy = file("coupon-per-user");
     let wallet = racy.replace("\"rows\", limit = 1, unique_index = true", "'ledger'").replace("insert", "atomic");
-    for (text, has_damage) in [(racy.replace("write coupons", "atomic coupons"), false), (racy, true), (wallet, true)] {
+    let seats = wallet.replace("\"stock\", initial = 50", "'rows', limit = 1").replace("write", "insert");
+    for (text, has_damage) in
+        [(racy.replace("write coupons", "atomic coupons"), false), (racy, true), (wallet, true), (seats, true)]
+    {
         let measured = MeasuredSystem::new(system(&Scenario::parse("coupon", &text).unwrap())).unwrap();
         assert_eq!(measured.evaluate(Condition::NoFault).has_damage(), has_damage, "{text}");
     }

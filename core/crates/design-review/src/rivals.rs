@@ -11,7 +11,7 @@ use locklab_edits::role::{Role, scenario_with};
 use locklab_edits::{System, replace_cell, work_time};
 use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, LockId};
-use locklab_history::{CellId, ResourceKind};
+use locklab_history::{CellId, ClientStep, ResourceKind};
 use locklab_scenario::{ClientSettings, Scenario};
 
 /// How many times faster than the holder a [`Rival::Faster`] works.
@@ -191,14 +191,19 @@ fn neighbor(system: &System, holder: &Role, shared: usize) -> Option<Scenario> {
 fn may_differ(scenario: &Scenario, client: &ClientSettings, cell: CellId, shared: ResourceKind) -> bool {
     use ResourceKind::{Cache, Job, Ledger, Register, Rows, Status, Stock, Work};
     let kind_of = |cell| scenario.cell(cell).expect("a step's cell exists").1.kind;
+    let mut steps = client.steps.iter().filter(|step| step.cell(client.cell) == Some(cell));
     match (shared, kind_of(cell)) {
         // Requests for one order or job concern the same data throughout.
         (Status | Job | Work | Cache, _) | (_, Job | Work | Cache) => false,
-        (Rows, other) => other == Rows,
+        // The parent of shared rows is shared too: a stock that counts them, or a row that is locked for them.
+        (Rows, Rows) => true,
+        (Rows, Stock) => false,
+        (Rows, Ledger | Register | Status) => {
+            !steps.any(|step| matches!(step, ClientStep::Read { for_update: true, .. }))
+        }
         // A row that is only locked is the parent of the client's rows, if it has any, or else of the shared data.
         (Stock | Ledger | Register, _) => {
-            let is_updated = client.steps.iter().any(|step| step.is_update() && step.cell(client.cell) == Some(cell));
-            is_updated || client.cells().any(|other| kind_of(other) == Rows)
+            steps.any(|step| step.is_update()) || client.cells().any(|other| kind_of(other) == Rows)
         }
     }
 }

@@ -48,7 +48,7 @@ fn of_data(system: &System) -> Vec<Text> {
     clauses.extend((retries && system.longest_work() > Span::ZERO).then(|| tr!("the work is safe to repeat")));
     let locks_row = system.steps().any(|step| matches!(step, ClientStep::Read { for_update: true, .. }));
     if locks_row || (system.lock.is_transaction_scoped() && system.lock.uses_lock_table()) {
-        clauses.push(tr!("the row that `FOR UPDATE` locks already exists"));
+        clauses.push(tr!("competing requests lock the same existing row with `FOR UPDATE`"));
     }
     clauses
 }
