@@ -90,7 +90,7 @@ pub(super) fn drop_stale_prose(scenario: &mut Scenario) {
     }
 }
 
-/// Removes the user's own title or question if it quotes a number that a setting had in `old_text`, and has no more.
+/// Removes the user's own question if it quotes a number that a setting had in `old_text`, and has no more.
 pub(super) fn drop_changed_numbers(scenario: &mut Scenario, old_text: &str) {
     let Ok(old) = Scenario::parse(&scenario.name, old_text) else { return };
     let (before, after) = (old.to_toml(), scenario.to_toml());
@@ -100,9 +100,6 @@ pub(super) fn drop_changed_numbers(scenario: &mut Scenario, old_text: &str) {
             .chain(numbers(text.chinese()))
             .any(|number| count(&after, number) < count(&before, number))
     };
-    if is_stale(&scenario.title) {
-        scenario.title = tr!("Your variation of {name}", name = scenario.name);
-    }
     if is_stale(&scenario.question) {
         scenario.question = Text::default();
     }

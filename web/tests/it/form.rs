@@ -103,3 +103,10 @@ fn the_users_question_goes_only_when_its_number_changes() {
         }
     }
 }
+
+#[test]
+fn the_users_title_stays_when_its_number_changes() {
+    let text = open().design_work().text.replace("Our design", "Shop 10");
+    let state = State::new(Language::English).apply(Action::EditText(text));
+    assert!(edit(&state, FormEdit::Answer("ttl", "7s".into())).design_work().text.contains("Shop 10"));
+}
