@@ -16,6 +16,7 @@ fn main() {
     state.game.solved = storage::load_solved();
     let is_embedded = state.view == View::Embed;
     state.work = storage::load_work().filter(|_| !is_embedded);
+    state.shelf = storage::load_shelf();
     let session = storage::load_session().filter(|_| !is_embedded);
     let state = state.apply(Action::Start(location::route(), session));
     yew::Renderer::<App>::with_props(AppProperties { state }).render();

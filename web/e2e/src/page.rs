@@ -47,7 +47,12 @@ impl Page<'_> {
     pub async fn open(&self, suffix: &str) -> anyhow::Result<()> {
         let route = if suffix.contains('#') { "" } else { "#timeline" };
         if !route.is_empty() {
-            self.execute("if (location.protocol === 'http:') localStorage.removeItem('locklab.work')", vec![]).await?;
+            self.execute(
+                "if (location.protocol === 'http:') \
+                 for (const key of ['work', 'shelf']) delete localStorage['locklab.' + key]",
+                vec![],
+            )
+            .await?;
             self.goto("about:blank").await?;
         }
         self.goto(format!("{}{suffix}{route}", self.server.url())).await?;

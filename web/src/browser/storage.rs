@@ -12,7 +12,7 @@ use serde::de::DeserializeOwned;
 use web_sys::StorageEvent;
 
 use super::{listen, location};
-use crate::state::{SavedSession, Stage, Work};
+use crate::state::{SavedSession, Shelf, Stage, Work};
 
 const LANGUAGE_KEY: &str = "locklab.language";
 const THEME_KEY: &str = "locklab.theme";
@@ -20,6 +20,7 @@ const SOLVED_KEY: &str = "locklab.solved";
 const LESSON_KEY: &str = "locklab.lesson";
 const SESSION_KEY: &str = "locklab.session";
 const WORK_KEY: &str = "locklab.work";
+const SHELF_KEY: &str = "locklab.shelf";
 
 /// Returns the scenario that the user last worked on.
 pub fn load_work() -> Option<Work> {
@@ -29,6 +30,18 @@ pub fn load_work() -> Option<Work> {
 /// Saves the user's scenario for the next visit.
 pub fn save_work(work: &Work) {
     save(WORK_KEY, work);
+}
+
+/// Returns the user's earlier designs.
+pub fn load_shelf() -> Shelf {
+    load(SHELF_KEY).unwrap_or_default()
+}
+
+/// Adds designs to the saved ones, to which another tab may have added too.
+pub fn save_shelf(shelf: &Shelf) {
+    let mut saved = load_shelf();
+    shelf.designs().iter().rev().for_each(|design| saved.add(design.clone()));
+    save(SHELF_KEY, saved);
 }
 
 /// Returns the initial language. In order of precedence: `?lang=`, the saved choice, the browser's languages, English.

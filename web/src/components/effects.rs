@@ -34,6 +34,7 @@ pub fn use_effects(state: &State, dispatch: &Callback<Action>) {
     });
     use_effect_with(state.game.solved.clone(), storage::save_solved);
     use_effect_with(state.session(), storage::save_session);
+    use_effect_with(state.shelf.clone(), storage::save_shelf);
     use_effect_with(state.work.clone().filter(|_| !state.is_work_linked && state.view != View::Embed), |work| {
         work.iter().for_each(storage::save_work)
     });

@@ -8,7 +8,7 @@ use super::form::EditedWork;
 use super::source::PASTED_SCENARIO_NAME;
 use super::view::{MAX_LINKED_BYTES, escape, unescape};
 use super::work::{drop_changed_numbers, drop_stale_prose};
-use super::{FormEdit, JobStatus, State, Task, View, Work};
+use super::{Action, FormEdit, JobStatus, State, Task, View, Work};
 use crate::worker::{DesignPage, JobProgress, JobRequest, WorkerMessage};
 
 /// A design review and the text that it belongs to.
@@ -29,6 +29,8 @@ pub enum DesignAction {
     Edit(FormEdit),
     /// Replaces the scenario with the recommended one.
     Apply,
+    /// Returns to a design from the shelf.
+    Restore(Work),
     /// Stops the review, or starts it again.
     Toggle,
     /// Handles a message from the worker.
@@ -38,7 +40,7 @@ pub enum DesignAction {
 impl State {
     /// Returns the scenario under review: the user's work, or else a sale.
     pub fn design_work(&self) -> Work {
-        self.work.clone().unwrap_or_else(|| own_work(Task::Stock.starter()))
+        self.work.clone().unwrap_or_else(|| Work::new(PASTED_SCENARIO_NAME, &Task::Stock.starter()))
     }
 
     /// Returns the progress or the result of its review.
@@ -56,7 +58,7 @@ impl State {
     /// Returns the review that should be running, if any. Leaving the view cancels it.
     pub fn design_job(&self) -> Option<JobRequest> {
         (self.view == View::Design && self.design_status().is_running()).then(|| {
-            let Work { name, text } = self.design_work();
+            let Work { name, text, .. } = self.design_work();
             JobRequest::Design(DesignRequest::new(RunSpec::new(ScenarioSource::new(&name, &text))))
         })
     }
@@ -69,10 +71,11 @@ impl State {
 
     /// Opens the route `design/{path}`.
     pub(super) fn navigate_to_design(self, path: &str) -> State {
-        let state = State { view: View::Design, ..self };
+        let mut state = State { view: View::Design, ..self };
         match (unescape(path), state.work.clone()) {
             (text, _) if !text.is_empty() && text != state.design_work().text => {
-                State { is_work_linked: true, ..state }.with_work(own_work(text))
+                state.shelve_work();
+                State { is_work_linked: true, ..state }.with_work(Work::new(PASTED_SCENARIO_NAME, &text))
             }
             (_, Some(work)) => state.with_work(work),
             (_, None) => state,
@@ -83,10 +86,18 @@ impl State {
         self.is_work_linked &= !matches!(action, DesignAction::Edit(_) | DesignAction::Apply);
         let (work, mut status) = (self.design_work(), self.design_status());
         match (action, &status) {
-            (DesignAction::ReviewRun, _) => return self.keep_work().navigate_to_design(""),
+            (DesignAction::ReviewRun, _) => {
+                return self.clone().keep_work(&self, &Action::Design(DesignAction::ReviewRun)).navigate_to_design("");
+            }
+            (DesignAction::Restore(design), _) => {
+                self.shelve_work();
+                return State { work: Some(design), is_work_linked: false, error: None, ..self };
+            }
             (DesignAction::Edit(edit), _) => return self.edit_design(edit),
             (DesignAction::Apply, JobStatus::Done(page)) => {
-                return self.with_work(Work { text: page.fixed.clone().unwrap_or(work.text), ..work });
+                self.shelve_work();
+                let text = page.fixed.as_ref().unwrap_or(&work.text);
+                return self.with_work(Work { is_design: true, ..Work::new(&work.name, text) });
             }
             (DesignAction::Apply, _) => {}
             (DesignAction::Toggle, JobStatus::Running(_)) => status = JobStatus::Idle,
@@ -100,7 +111,10 @@ impl State {
         State { design: Some(DesignState { work, status, adaptations }), ..self }
     }
 
-    fn edit_design(self, edit: FormEdit) -> State {
+    fn edit_design(mut self, edit: FormEdit) -> State {
+        if matches!(edit, FormEdit::Task(_)) {
+            self.shelve_work();
+        }
         let EditedWork { work, adaptations } = match edit.apply(&self.design_work()) {
             Ok(edited) => edited,
             Err(error) => return State { error: Some(error), ..self },
@@ -127,8 +141,4 @@ impl State {
         }
         State { work: Some(work), error: None, ..self }
     }
-}
-
-fn own_work(text: String) -> Work {
-    Work { name: PASTED_SCENARIO_NAME.to_owned(), text }
 }

@@ -127,14 +127,10 @@ pub(super) struct EditedWork {
 impl FormEdit {
     /// Fails if the scenario is invalid before or after the edit.
     pub(super) fn apply(self, work: &Work) -> Result<EditedWork, Error> {
-        let mut adaptations = Vec::new();
         let mut scenario = work.scenario()?;
         match self {
             FormEdit::Task(task) => task.impose(&mut scenario),
-            FormEdit::Answer("lock.kind", name) => {
-                let lock = locks::find(&name).map_err(|error| Error::new(error.message()))?;
-                adaptations = scenario.change_lock(lock, LockSetup::AsStated);
-            }
+            FormEdit::Answer("lock.kind", name) => return choose_lock(work, &name),
             FormEdit::Answer("pause", time) if time.is_empty() => set_pause(&mut scenario, Span::ZERO),
             FormEdit::Answer("pause", time) => {
                 set_pause(&mut scenario, time.parse().map_err(|_| messages::invalid_duration(&time))?)
@@ -142,7 +138,9 @@ impl FormEdit {
             FormEdit::Answer("lock.wait", time) => {
                 scenario.clients.iter_mut().for_each(|client| client.wait = time.parse().ok())
             }
-            FormEdit::Answer(key, value) => return Ok(EditedWork { work: answer(work, key, &value)?, adaptations }),
+            FormEdit::Answer(key, value) => {
+                return Ok(EditedWork { work: answer(work, key, &value)?, adaptations: Vec::new() });
+            }
             FormEdit::SwapSteps(index) => edit_steps(&mut scenario, &|steps| steps.swap(index, index + 1)),
             FormEdit::ToggleTransaction => edit_steps(&mut scenario, &toggle_transaction),
             FormEdit::ToggleRuledOut(name) => {
@@ -151,8 +149,17 @@ impl FormEdit {
                 scenario.ruled_out.extend(kind.filter(|_| was_allowed));
             }
         }
-        Ok(EditedWork { work: validated(work, scenario.rewrite(&work.text))?, adaptations })
+        Ok(EditedWork { work: validated(work, scenario.rewrite(&work.text))?, adaptations: Vec::new() })
     }
+}
+
+fn choose_lock(work: &Work, name: &str) -> Result<EditedWork, Error> {
+    let lock = locks::find(name).map_err(|error| Error::new(error.message()))?;
+    let text = work.text_for_lock_change();
+    let mut scenario = Scenario::parse(&work.name, text)?;
+    let adaptations = scenario.change_lock(lock, LockSetup::AsStated);
+    let work = Work { before_lock_change: Some(text.to_owned()), ..validated(work, scenario.rewrite(text))? };
+    Ok(EditedWork { work, adaptations })
 }
 
 fn answer(work: &Work, key: &str, value: &str) -> Result<Work, Error> {
@@ -169,7 +176,7 @@ fn answer(work: &Work, key: &str, value: &str) -> Result<Work, Error> {
 /// The error has only the messages, because the form does not show the text that they point to.
 fn validated(work: &Work, text: String) -> Result<Work, Error> {
     match Scenario::parse(&work.name, &text) {
-        Ok(_) => Ok(Work { name: work.name.clone(), text }),
+        Ok(_) => Ok(Work { is_design: true, ..Work::new(&work.name, &text) }),
         Err(errors) => {
             Err(Error::new(tr!("That change is not possible: {reason}", reason = errors.diagnostics[0].message)))
         }

@@ -31,6 +31,7 @@ mod review;
 mod run;
 mod runner;
 mod search;
+mod selection;
 mod sent_commands;
 mod showcase;
 mod slides;
@@ -65,6 +66,7 @@ pub use review::{ReviewAction, ReviewState};
 pub use run::{LoadedRun, ShownRun};
 pub use runner::{NotLoaded, Runner, RunnerAction};
 pub use search::{SearchAction, SearchState};
+pub use selection::{PointerTarget, Selection};
 pub use showcase::{Mishap, Showcase};
 pub use slides::{Deck, Position, Slide, SlideKind};
 pub use source::RunSource;
@@ -72,7 +74,7 @@ pub use tour::{TABLE, TOUR, TourStop};
 pub use undo::UndoHistory;
 pub use view::{LOADED_RUN_ROUTE, Panel, TOUR_ROUTE, View, WORK_ROUTE};
 pub use viewport::{Viewport, ViewportAction};
-pub use work::Work;
+pub use work::{Shelf, Work};
 
 use std::rc::Rc;
 
@@ -81,7 +83,7 @@ use locklab_core::i18n::Language;
 use locklab_core::replay::Override;
 use locklab_core::time::Time;
 use locklab_core::view::svg::{Detail, Theme};
-use locklab_core::view::{AxisMode, Element, LaneOwner};
+use locklab_core::view::{AxisMode, LaneOwner};
 use yew::Reducible;
 
 const DEFAULT_SCENARIO: &str = "expiry/gc-pause";
@@ -132,6 +134,8 @@ pub struct State {
     pub work: Option<Work>,
     /// Whether `work` came from a link. It replaces the saved work only once the user has changed it.
     pub is_work_linked: bool,
+    /// The designs that `work` has replaced.
+    pub shelf: Shelf,
     /// The runs that are being simulated.
     pub runner: Runner,
     /// The most recent design review.
@@ -168,45 +172,6 @@ pub struct Draft {
     pub text: String,
     /// The validation error. While it is set, the last valid run stays on screen.
     pub error: Option<Error>,
-}
-
-/// A hovered or clicked point on a timeline.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Selection {
-    /// Index of the timeline. The primary run is 0.
-    pub timeline_index: usize,
-    /// The element or lane at this point.
-    pub target: PointerTarget,
-    /// The horizontal position in track units.
-    pub x: i64,
-    /// The distance from the top of the timeline, in pixels.
-    pub y: i64,
-}
-
-impl Selection {
-    /// Returns the selected element, or `None` for an empty part of a lane.
-    pub fn element(&self) -> Option<Element> {
-        self.target.element()
-    }
-}
-
-/// The part of a timeline under the pointer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PointerTarget {
-    /// A bar, marker or message.
-    Element(Element),
-    /// An empty part of a lane.
-    Lane(LaneOwner),
-}
-
-impl PointerTarget {
-    /// Returns the element, or `None` for an empty part of a lane.
-    pub fn element(self) -> Option<Element> {
-        match self {
-            PointerTarget::Element(element) => Some(element),
-            PointerTarget::Lane(_) => None,
-        }
-    }
 }
 
 /// An input to the reducer.
@@ -320,6 +285,7 @@ impl State {
             showcase: Showcase::new(Mishap::Pause),
             work: None,
             is_work_linked: false,
+            shelf: Shelf::default(),
             runner: Runner::default(),
             design: None,
             game: Game::default(),
@@ -337,7 +303,7 @@ impl State {
     }
 
     fn reduce_now(&self, action: Action) -> State {
-        let edits_work = action.edits_work();
+        let edit = action.edits_work().then(|| action.clone());
         let state = State { visits: self.visits + u32::from(action.opens_page()), ..self.clone() };
         let state = match action {
             Action::SetLanguage(language) => State { language, ..state },
@@ -391,7 +357,10 @@ impl State {
             Action::PinStep => state.pin_current_step(),
             Action::DismissError => State { error: None, ..state },
         };
-        let state = if edits_work && state.error.is_none() { state.keep_work() } else { state };
+        let state = match edit {
+            Some(edit) if state.error.is_none() => state.keep_work(self, &edit),
+            _ => state,
+        };
         state.ensure_slides(0)
     }
 

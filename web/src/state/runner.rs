@@ -110,8 +110,8 @@ impl State {
 
     fn wait(mut self, action: Action) -> State {
         if let Action::EditText(text) = &action {
-            self.draft = Some(Draft { text: text.clone(), error: None });
-            self = self.keep_work();
+            let draft = Some(Draft { text: text.clone(), error: None });
+            self = State { draft, ..self.clone() }.keep_work(&self, &action);
         }
         self.runner.waiting.push(action);
         self

@@ -88,7 +88,9 @@ impl Action {
                 | Action::Game(GameAction::OpenTimeline)
                 | Action::Import(ImportAction::File { .. } | ImportAction::Worker(_))
                 | Action::Review(ReviewAction::SelectLock(_) | ReviewAction::ApplyFix(_))
-                | Action::Design(DesignAction::ReviewRun | DesignAction::Apply | DesignAction::Edit(_))
+                | Action::Design(
+                    DesignAction::ReviewRun | DesignAction::Apply | DesignAction::Edit(_) | DesignAction::Restore(_)
+                )
         )
     }
 }

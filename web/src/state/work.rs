@@ -1,6 +1,7 @@
 //! The user's work: the one scenario text that the editor, the menus, the sliders and the review's form all change.
 //!
-//! Lessons, levels and links show runs of their own, and leave the work alone.
+//! Lessons, levels and links show runs of their own. A change to such a run with a menu or a slider is an *experiment*,
+//! which leaves a [design](Work::is_design) alone. A design that is replaced all the same goes on the shelf.
 
 use locklab_core::api::Error;
 use locklab_core::i18n::Text;
@@ -17,9 +18,25 @@ pub struct Work {
     pub name: String,
     /// Its text.
     pub text: String,
+    /// Whether the user has typed it, opened it as a file or used the form, and not only tried out a given scenario.
+    #[serde(default = "unknown_work_is_a_design")]
+    pub is_design: bool,
+    /// The text from before the last changes, if those only chose other locks. They may have dropped servers and faults.
+    #[serde(default)]
+    pub before_lock_change: Option<String>,
 }
 
 impl Work {
+    /// Creates work that is not a design yet.
+    pub(super) fn new(name: &str, text: &str) -> Work {
+        Work { name: name.to_owned(), text: text.to_owned(), is_design: false, before_lock_change: None }
+    }
+
+    /// Returns the text to which the choice of a lock applies.
+    pub(super) fn text_for_lock_change(&self) -> &str {
+        self.before_lock_change.as_ref().unwrap_or(&self.text)
+    }
+
     /// Parses the text.
     ///
     /// # Errors
@@ -29,8 +46,29 @@ impl Work {
     }
 }
 
+/// The designs that a link, a file or another task has replaced, newest first.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Shelf(Vec<Work>);
+
+impl Shelf {
+    /// Beyond this many, the oldest is dropped, because a browser's storage is small.
+    const CAPACITY: usize = 30;
+
+    /// Returns the designs.
+    pub fn designs(&self) -> &[Work] {
+        &self.0
+    }
+
+    /// Makes `design` the newest.
+    pub fn add(&mut self, design: Work) {
+        self.0.retain(|other| other.text != design.text);
+        self.0.insert(0, design);
+        self.0.truncate(Shelf::CAPACITY);
+    }
+}
+
 impl Action {
-    /// Returns whether the scenario on the timeline is the user's work after this action.
+    /// Returns whether this action changes the scenario on the timeline, or chooses another.
     pub(super) fn edits_work(&self) -> bool {
         use Action::{
             AddFault, EditFault, EditText, Override, Redo, RemoveFault, Reset, SelectLock, SelectScenario, Undo,
@@ -49,13 +87,46 @@ impl State {
         self.draft.as_ref().map_or(&self.loaded.text, |draft| &draft.text)
     }
 
-    /// Makes the scenario on the timeline the user's work.
-    pub(super) fn keep_work(mut self) -> State {
-        if self.view == View::Run && !self.loaded.is_imported() {
-            self.is_work_linked = false;
-            self.work = Some(Work { name: self.loaded.source.name().to_owned(), text: self.editor_text().to_owned() });
+    /// Makes the scenario on the timeline the user's work after `action`, unless that was an experiment.
+    pub(super) fn keep_work(mut self, before: &State, action: &Action) -> State {
+        if self.view != View::Run || self.loaded.is_imported() {
+            return self;
         }
-        self
+        let mut work = Work::new(self.loaded.source.name(), self.editor_text());
+        work.is_design = matches!(action, Action::EditText(_) | Action::Import(_));
+        let is_same_scenario = match action {
+            Action::SelectScenario(_) | Action::Import(_) => false,
+            Action::Undo | Action::Redo => self.loaded.scenario.title == before.loaded.scenario.title,
+            _ => true,
+        };
+        if let Some(old) = before.shown_work().filter(|_| is_same_scenario) {
+            work.is_design |= old.is_design;
+            work.before_lock_change = match action {
+                Action::SelectLock(_) => Some(old.text_for_lock_change().to_owned()),
+                _ => old.before_lock_change.clone().filter(|_| old.text == work.text),
+            };
+        } else if work.is_design || matches!(action, Action::Design(_)) {
+            self.shelve_work();
+        } else if self.work.as_ref().is_some_and(|old| old.is_design) {
+            return self;
+        }
+        State { work: Some(work), is_work_linked: false, ..self }
+    }
+
+    /// Puts the work on the shelf if it is a design, because something is about to replace it.
+    pub(super) fn shelve_work(&mut self) {
+        if let Some(design) = self.work.clone().filter(|work| work.is_design) {
+            self.shelf.add(design);
+        }
+    }
+
+    /// Returns the user's work if the timeline shows it. After a reload, that is the scenario from a replay code.
+    fn shown_work(&self) -> Option<&Work> {
+        let text = self.editor_text();
+        self.work.as_ref().filter(|work| {
+            work.text == text
+                || work.scenario().is_ok_and(|own| Scenario::parse(&work.name, text).is_ok_and(|shown| shown == own))
+        })
     }
 
     /// Shows the user's work on the timeline or, if there is none, the last run that was not a lesson's.
@@ -72,7 +143,14 @@ impl State {
     }
 
     pub(super) fn select_lock(self, name: &str) -> State {
-        let source = self.ensure_valid_draft().map(|()| self.loaded.source.with_lock(name));
+        // A run remembers its scenario's own lock, unless it was opened from a text that had already been adapted.
+        let source = match self.shown_work().zip(self.loaded.source.spec()) {
+            Some((work, spec)) if work.before_lock_change.is_some() && *spec.scenario.text() == *work.text => {
+                RunSource::from_text(&work.name, work.text_for_lock_change())
+            }
+            _ => self.loaded.source.clone(),
+        };
+        let source = self.ensure_valid_draft().map(|()| source.with_lock(name));
         self.load(source)
     }
 }
@@ -107,4 +185,9 @@ pub(super) fn drop_changed_numbers(scenario: &mut Scenario, old_text: &str) {
 
 fn numbers(text: &str) -> impl Iterator<Item = &str> {
     text.split(|letter: char| !letter.is_ascii_digit()).filter(|digits| !digits.is_empty())
+}
+
+/// An earlier version of the page saved work without saying what it is.
+fn unknown_work_is_a_design() -> bool {
+    true
 }

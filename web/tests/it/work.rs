@@ -1,9 +1,9 @@
 use locklab_core::i18n::Language;
 use locklab_core::replay::Override;
-use locklab_web::{Action, Runner, RunnerAction, State};
+use locklab_web::{Action, DesignAction, FormEdit, Runner, RunnerAction, State, Task};
 
 use crate::worker::run_job;
-use crate::{render, with_run};
+use crate::{open, render, with_run};
 
 fn set(key: &str, value: &str) -> Action {
     Action::Override(Override { key: key.into(), value: value.into() })
@@ -61,4 +61,63 @@ fn changes_that_wait_for_the_worker_end_as_if_made_one_by_one() {
         queued = queued.apply(Action::Runner(RunnerAction::Worker(run_job(&job).remove(0))));
     }
     assert!(render(queued) == render(direct));
+}
+
+fn answer(key: &'static str, value: &str) -> Action {
+    Action::Design(DesignAction::Edit(FormEdit::Answer(key, value.into())))
+}
+
+fn redisson_on_sentinel() -> State {
+    open("design").apply(answer("lock.kind", "redisson")).apply(answer("servers.redis", "sentinel"))
+}
+
+#[test]
+fn an_experiment_leaves_the_design_alone() {
+    let own = redisson_on_sentinel();
+    let timeline = go(own.clone(), "timeline");
+    for other in [
+        go(own.clone(), "compare/pause/13/v4"),
+        timeline.apply(Action::SelectScenario("expiry/gc-pause")),
+        timeline.apply(Action::Undo),
+    ] {
+        assert_eq!(other.apply(set("ttl", "7s")).apply(Action::SelectLock("redlock".into())).work, own.work);
+    }
+    assert!(
+        timeline.apply(set("ttl", "7s")).design_work().text.contains("7s"),
+        "a slider still edits the design itself"
+    );
+}
+
+#[test]
+fn a_replaced_design_can_be_restored() {
+    let own = redisson_on_sentinel();
+    let row = go(own.clone(), "compare/pause/13/v4");
+    for replaced in [
+        go(own.clone(), &open("design").route().unwrap()).apply(answer("ttl", "7s")),
+        own.apply(Action::Design(DesignAction::Edit(FormEdit::Task(Task::Job)))),
+        row.apply(Action::Design(DesignAction::ReviewRun)),
+        row.apply(Action::EditText("title =".into())).apply(Action::EditText("title = '".into())),
+    ] {
+        assert_ne!(replaced.work, own.work);
+        assert!(render(go(replaced.clone(), "design")).contains("Your earlier designs (1)"));
+        let restore = DesignAction::Restore(replaced.shelf.designs()[0].clone());
+        assert_eq!(replaced.apply(Action::Design(restore)).work, own.work);
+    }
+}
+
+#[test]
+fn the_first_lock_brings_the_first_scenario_back() {
+    let own = redisson_on_sentinel();
+    let in_form = |state: State, lock: &str| go(state, "design").apply(answer("lock.kind", lock));
+    let in_menu = |state: State, lock: &str| go(state, "timeline").apply(Action::SelectLock(lock.into()));
+    for away in [in_form, in_menu] {
+        for back in [in_form, in_menu] {
+            let moved = away(away(own.clone(), "redlock"), "etcd");
+            assert!(!moved.design_work().text.contains("sentinel"));
+            assert_eq!(back(moved, "redisson").design_work().text, own.design_work().text);
+        }
+    }
+    let row = open("compare/failover/3/v4");
+    let returned = row.apply(Action::SelectLock("redlock".into())).apply(Action::SelectLock("token-lua".into()));
+    assert_eq!(returned.editor_text(), row.editor_text());
 }

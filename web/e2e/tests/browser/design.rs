@@ -76,3 +76,27 @@ fn a_pasted_file_gives_the_same_results_as_the_cli() -> anyhow::Result<()> {
         page.ensure_clean_console().await
     })
 }
+
+#[test]
+fn a_design_survives_experiments_other_locks_and_another_task() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        page.open("#design").await?;
+        page.choose("servers.redis", "sentinel").await?;
+        page.choose("lock", "redlock").await?;
+        page.execute("location.hash = 'compare/pause/13/v4'", vec![]).await?;
+        page.element(".workbench").await?;
+        page.choose("lock", "fenced").await?;
+        page.click(".views a[href='#design']").await?;
+        page.click("[data-task=Job]").await?;
+        page.element(".shelf").await?;
+        page.goto("about:blank").await?;
+        page.open("#design").await?;
+        page.click(".shelf summary").await?;
+        ensure_accessible(page, "shelf").await?;
+        page.click(".shelf button").await?;
+        page.element("[data-task=Stock][aria-pressed=true]").await?;
+        page.choose("lock", "token-lua").await?;
+        page.element("[name='servers.redis'][data-value=sentinel]").await?;
+        page.ensure_clean_console().await
+    })
+}

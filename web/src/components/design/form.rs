@@ -7,16 +7,18 @@ use locklab_core::scenario::{Scenario, step_names};
 use locklab_core::tr;
 use yew::{Callback, Event, Html, Properties, component, html};
 
+use super::shelf::earlier_designs;
 use crate::browser::input;
 use crate::components::run::lock_select;
 use crate::components::select::Select;
 use crate::messages::messages;
-use crate::state::{Action, DesignAction, FormEdit, Question, Task, Work};
+use crate::state::{Action, DesignAction, FormEdit, Question, Shelf, Task, Work};
 
 #[derive(PartialEq, Properties)]
 pub struct FormProperties {
     pub language: Language,
     pub work: Work,
+    pub shelf: Shelf,
     /// What the recommendation assumes to be possible.
     pub assumptions: Vec<(String, Text)>,
     /// Why the last answer was rejected. Rendering again restores the previous one.
@@ -25,17 +27,19 @@ pub struct FormProperties {
 }
 
 #[component]
-pub fn Form(FormProperties { language, work, assumptions, dispatch, .. }: &FormProperties) -> Html {
+pub fn Form(FormProperties { language, work, shelf, assumptions, dispatch, .. }: &FormProperties) -> Html {
     let (language, messages) = (*language, messages(*language));
+    let earlier = earlier_designs(shelf, work, language, dispatch);
     let editor_link = html! { <p><a href="#timeline/editor">{ messages.edit_text }</a></p> };
     let Some((lock, scenario)) = work.scenario().ok().and_then(|scenario| Some((scenario.lock.spec()?, scenario)))
     else {
-        return html! { <section class="card design-form">{ editor_link }</section> };
+        return html! { <section class="card design-form">{ earlier }{ editor_link }</section> };
     };
     let edit = dispatch.reform(|edit| Action::Design(DesignAction::Edit(edit)));
     let ask = |question| field(question, language, &edit);
     html! {
         <section class="card design-form">
+            { earlier }
             <h2>{ messages.which_task }</h2>
             <div class="pills">
                 for (task, label) in Task::ALL {

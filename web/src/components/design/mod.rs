@@ -1,6 +1,7 @@
 //! The design review: a form, and beside it the report, whose wording comes from core.
 
 mod form;
+mod shelf;
 
 use std::rc::Rc;
 
@@ -43,8 +44,8 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     html! {
         <main key="design" class="design">
             { review_choice(state.view, language) }
-            <Form {language} work={state.design_work()} {assumptions} error={state.error.clone()}
-                dispatch={dispatch.clone()} />
+            <Form {language} work={state.design_work()} shelf={state.shelf.clone()} {assumptions}
+                error={state.error.clone()} dispatch={dispatch.clone()} />
             <button type="button" class="primary to-result" onclick={|_| browser::dom::scroll_to(".design-result")}>
                 { summary }{ " ↓" }
             </button>
