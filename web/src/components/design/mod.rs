@@ -78,7 +78,7 @@ fn progress_bar(progress: &JobProgress, language: Language) -> Html {
     // Without a value, the browser shows an indeterminate bar.
     let value = progress.total.map(|_| progress.work.to_string());
     html! {
-        <label role="status">
+        <label aria-live="polite">
             <progress {value} max={progress.total.map(|total| total.to_string())} />
             { " " }{ messages(language).reviewing_design }
         </label>
