@@ -21,7 +21,7 @@ pub struct Work {
     /// Whether the user has typed it, opened it as a file or used the form, and not only tried out a given scenario.
     #[serde(default = "unknown_work_is_a_design")]
     pub is_design: bool,
-    /// The text from before the last changes, if those only chose other locks. They may have dropped servers and faults.
+    /// The text from before the last changes, if those only chose other locks. That can drop servers and faults.
     #[serde(default)]
     pub before_lock_change: Option<String>,
 }
