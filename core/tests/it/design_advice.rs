@@ -245,9 +245,14 @@ fn a_limit_for_each_user_does_not_hide_a_race_between_users() {
     let racy = file("coupon-per-user");
     let wallet = racy.replace("\"rows\", limit = 1, unique_index = true", "'ledger'").replace("insert", "atomic");
     let seats = wallet.replace("\"stock\", initial = 50", "'rows', limit = 1").replace("write", "insert");
-    for (text, has_damage) in
-        [(racy.replace("write coupons", "atomic coupons"), false), (racy, true), (wallet, true), (seats, true)]
-    {
+    let items = seats.replace("'ledger'", "'stock', initial = 5");
+    for (text, has_damage) in [
+        (racy.replace("write coupons", "atomic coupons"), false),
+        (racy, true),
+        (wallet, true),
+        (seats, true),
+        (items, true),
+    ] {
         let measured = MeasuredSystem::new(system(&Scenario::parse("coupon", &text).unwrap())).unwrap();
         assert_eq!(measured.evaluate(Condition::NoFault).has_damage(), has_damage, "{text}");
     }

@@ -195,10 +195,9 @@ fn may_differ(scenario: &Scenario, client: &ClientSettings, cell: CellId, shared
     match (shared, kind_of(cell)) {
         // Requests for one order or job concern the same data throughout.
         (Status | Job | Work | Cache, _) | (_, Job | Work | Cache) => false,
-        // The parent of shared rows is shared too: a stock that counts them, or a row that is locked for them.
         (Rows, Rows) => true,
-        (Rows, Stock) => false,
-        (Rows, Ledger | Register | Status) => {
+        // A row that is read for update is the parent of the shared rows, and so is shared too.
+        (Rows, Stock | Ledger | Register | Status) => {
             !steps.any(|step| matches!(step, ClientStep::Read { for_update: true, .. }))
         }
         // A row that is only locked is the parent of the client's rows, if it has any, or else of the shared data.
