@@ -33,9 +33,19 @@ impl<'t> Block<'t> {
         self.source.split_once([' ', '\t']).map_or("", |(_, content)| content.trim())
     }
 
+    /// Returns the text of a block quote, on one line.
+    pub fn quote(&self) -> Option<String> {
+        self.source.starts_with("> ").then(|| self.content().replace("\n>", ""))
+    }
+
     /// Returns the lines between the fences of a code block.
     pub fn code(&self) -> &'t str {
         self.source.split_once('\n').map_or("", |(_, code)| code.trim_end_matches(['`', '~']))
+    }
+
+    /// Returns whether this is a code block that starts with `diff`.
+    pub fn is_listing(&self) -> bool {
+        self.source.starts_with("```diff")
     }
 
     /// Returns the block's text, and the HTML comment that ends it.

@@ -1,8 +1,8 @@
 //! Lessons: a multiple-choice question, its runs and the key points.
 //!
 //! A lesson is a Markdown file whose console blocks specify the runs. A list item with a [`Cue`] in an HTML comment
-//! narrates one moment of a run. Each answer has a [`Claim`] in such a comment; checking the claims against the first
-//! run determines the correct answer.
+//! narrates one moment of a run. Each answer has a [`Claim`] in such a comment; checking the claims against the run
+//! in question determines the correct answer.
 
 mod block;
 mod claim;
@@ -11,12 +11,14 @@ mod error;
 mod parse;
 mod picture;
 mod scenarios;
+mod story;
 
 pub use claim::Claim;
 pub use cue::Cue;
 pub use error::LessonError;
 pub use picture::Picture;
 pub use scenarios::with_own_scenarios;
+pub use story::Story;
 
 use locklab_api::RunSpec;
 
@@ -27,7 +29,9 @@ pub struct Lesson {
     pub title: String,
     /// What the lesson teaches, in one sentence. It is the block quote under the title.
     pub summary: String,
-    /// The narration of the first run up to the question.
+    /// A run before the one in question, which usually shows the code at work.
+    pub prelude: Option<Demo>,
+    /// The narration of the run in question, up to the question.
     pub lead_up: Vec<Narration>,
     /// The question.
     pub question: String,
@@ -68,7 +72,7 @@ pub struct Narration {
 pub struct QuizOption {
     /// The text shown to the student.
     pub text: String,
-    /// The condition on the first run under which this answer is correct.
+    /// The condition on the run in question under which this answer is correct.
     pub claim: Claim,
 }
 
@@ -83,6 +87,8 @@ pub struct Demo {
     pub action: Option<String>,
     /// The paragraphs to read before the run starts.
     pub introduction: Vec<Introduction>,
+    /// The code to show from this run on, in place of the lock's definition. `+` and `-` start the changed lines.
+    pub listing: Option<String>,
     /// The moments to stop at, in order.
     pub narration: Vec<Narration>,
     /// The commentary on the finished run.

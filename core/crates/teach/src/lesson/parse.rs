@@ -56,13 +56,26 @@ struct Reader<'t> {
     scenarios: Scenarios,
 }
 
+/// The fields of a [`Demo`] that come before its command.
+struct Setup {
+    action: Option<String>,
+    introduction: Vec<Introduction>,
+    listing: Option<String>,
+}
+
 impl<'t> Reader<'t> {
     fn lesson(mut self) -> Result<Lesson, LessonError> {
         let title = self.next_if(|block| block.kind == BlockKind::Heading(H1) && block.source.starts_with("# "));
         let title = title.ok_or_else(|| self.error(tr!("expected a title: `# ...`")))?.content().to_owned();
-        let summary = self.next_if(|block| block.source.starts_with("> "));
-        let summary = summary.map_or("", Block::content).replace("\n>", "");
-        let (introduction, lead_up) = (self.introduction()?, self.narration()?);
+        let summary = self.next_if(|block| block.quote().is_some()).and_then(Block::quote).unwrap_or_default();
+        let (mut setup, mut prelude) = (self.setup(None)?, None);
+        if self.blocks.first().is_some_and(|block| block.kind == BlockKind::Run) {
+            prelude = Some(self.demo(setup)?);
+            let message = tr!("after a run in the introduction, expected a `### heading` for the run in question");
+            let heading = self.subheading().ok_or_else(|| self.error(message))?;
+            setup = self.setup(Some(heading))?;
+        }
+        let lead_up = self.narration()?;
         self.require(QUESTION)?;
         let (question, question_cue) = self.prose()?;
         if question.is_empty() {
@@ -71,7 +84,7 @@ impl<'t> Reader<'t> {
         self.require(PREDICT)?;
         let answers = self.answers()?;
         self.require(REVEAL)?;
-        let reveal = self.demo(None, introduction)?;
+        let reveal = self.demo(setup)?;
         let variations = if self.heading(VARIATIONS) { self.variations()? } else { Vec::new() };
         let (key_points, teacher_notes) = (self.free_text(KEY_POINTS), self.free_text(TEACHER_NOTES));
         if !self.blocks.is_empty() {
@@ -80,6 +93,7 @@ impl<'t> Reader<'t> {
         Ok(Lesson {
             title,
             summary,
+            prelude,
             lead_up,
             question,
             question_cue,
@@ -91,8 +105,8 @@ impl<'t> Reader<'t> {
         })
     }
 
-    /// Reads the paragraphs before a run. Each may end with a comment that selects a picture.
-    fn introduction(&mut self) -> Result<Vec<Introduction>, LessonError> {
+    /// Reads the paragraphs and the listing before a run. A paragraph may end with a comment that selects a picture.
+    fn setup(&mut self, action: Option<String>) -> Result<Setup, LessonError> {
         let introduce = |block: &Block| {
             let (text, comment) = block.text_and_comment();
             let picture = comment.unwrap_or("in diagram").strip_prefix("in ").and_then(Picture::from_name);
@@ -102,7 +116,16 @@ impl<'t> Reader<'t> {
                 picture: picture.ok_or(LessonError::new(block.last_line(), message))?,
             })
         };
-        self.take_while(|kind| *kind == BlockKind::Prose).iter().map(introduce).collect()
+        let (listings, paragraphs): (Vec<&Block>, Vec<&Block>) =
+            self.take_while(|kind| *kind == BlockKind::Prose).iter().partition(|block| block.is_listing());
+        if let Some(second) = listings.get(1) {
+            return Err(LessonError::new(second.line, tr!("a run may have only one `diff` block")));
+        }
+        Ok(Setup {
+            action,
+            introduction: paragraphs.into_iter().map(introduce).collect::<Result<_, _>>()?,
+            listing: listings.first().map(|block| block.code().to_owned()),
+        })
     }
 
     fn narration(&mut self) -> Result<Vec<Narration>, LessonError> {
@@ -143,25 +166,27 @@ impl<'t> Reader<'t> {
     fn variations(&mut self) -> Result<Vec<Demo>, LessonError> {
         let mut demos = Vec::new();
         loop {
-            let heading = self.next_if(|block| block.kind == BlockKind::Heading(H3));
+            let heading = self.subheading();
             if heading.is_none() && !demos.is_empty() {
                 return Ok(demos);
             }
             if demos.len() == MAX_VARIATIONS {
-                return Err(self.error(tr!("a lesson may have at most {max} runs", max = MAX_VARIATIONS as u64 + 1)));
+                return Err(
+                    self.error(tr!("a lesson may have at most {max} further runs", max = MAX_VARIATIONS as u64))
+                );
             }
-            let introduction = self.introduction()?;
-            demos.push(self.demo(heading.map(|heading| heading.content().to_owned()), introduction)?);
+            let setup = self.setup(heading)?;
+            demos.push(self.demo(setup)?);
         }
     }
 
-    fn demo(&mut self, action: Option<String>, introduction: Vec<Introduction>) -> Result<Demo, LessonError> {
+    fn demo(&mut self, Setup { action, introduction, listing }: Setup) -> Result<Demo, LessonError> {
         let block = self.next_if(|block| block.kind == BlockKind::Run).ok_or_else(|| expected_command(self.line()))?;
         let line = block.line + 1;
         let run = self.scenarios.parse_command(block.code(), line)?;
         let narration = self.narration()?;
         let (conclusion, conclusion_cue) = self.prose()?;
-        Ok(Demo { run, line, action, introduction, narration, conclusion, conclusion_cue })
+        Ok(Demo { run, line, action, introduction, listing, narration, conclusion, conclusion_cue })
     }
 
     /// Reads an optional section that has no structure of its own.
@@ -181,6 +206,10 @@ impl<'t> Reader<'t> {
         let is_named =
             |text: &str| Language::ALL.iter().any(|language| text.eq_ignore_ascii_case(heading.in_language(*language)));
         self.next_if(|block| block.kind == BlockKind::Heading(H2) && is_named(block.content())).is_some()
+    }
+
+    fn subheading(&mut self) -> Option<String> {
+        Some(self.next_if(|block| block.kind == BlockKind::Heading(H3))?.content().to_owned())
     }
 
     fn require(&mut self, heading: Message) -> Result<(), LessonError> {
