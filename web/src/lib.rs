@@ -9,7 +9,7 @@ mod messages;
 mod state;
 pub mod worker;
 
-pub use components::{App, AppProperties};
+pub use components::{App, AppProperties, StoryPage, StoryProperties};
 pub use locklab_core::view::svg::Theme;
 pub use messages::{Messages, messages, theme, topic};
 pub use state::{
@@ -17,9 +17,9 @@ pub use state::{
     GameAction, ImportAction, JobStatus, LaneFault, Layout, LayoutInput, LessonAction, LessonsState, LoadedRun,
     MAX_COMPARED, MAX_FILE_BYTES, MatrixAction, MatrixState, Mishap, Move, Panel, ParameterValue, PendingImport,
     Picture, PointerTarget, Position, Presentation, Question, ReviewAction, ReviewState, RunComparison, RunSource,
-    Runner, RunnerAction, SavedSession, ScenarioParameter, SearchAction, SearchState, Selection, Shelf, Showcase,
-    ShownRun, Slide, SlideAction, SlideKind, Speed, Stage, State, TABLE, TOUR, TOUR_ROUTE, TRACK_LENGTH, Task,
-    TourStop, UndoHistory, View, Viewport, ViewportAction, Work,
+    Runner, RunnerAction, STORY, SavedSession, ScenarioParameter, SearchAction, SearchState, Selection, Shelf,
+    Showcase, ShownRun, Slide, SlideAction, SlideKind, Speed, Stage, State, TRACK_LENGTH, Task, UndoHistory, View,
+    Viewport, ViewportAction, Work,
 };
 pub use worker::MAX_STEPS;
 

@@ -43,7 +43,8 @@ messages! {
     legend_expiry: msg!("legend" => "lock expires"),
     legend_conflict: msg!("legend" => "two holders"),
     open_row: msg!("Click a row for its timeline."),
-    to_tour: msg!("Break each lock yourself →"),
+    to_story: msg!("Read the ten-minute story →"),
+    to_game: msg!("Break each lock yourself →"),
     to_design: msg!("Check your own system →"),
     to_cli: msg!("Install the command line →"),
 
@@ -61,7 +62,7 @@ messages! {
     reviewing_design: msg!("Testing this system and its alternatives…"),
 
     // Scenario and lock selection
-    tour: msg!("Tour"),
+    story: msg!("Is a Redis lock safe?"),
     scenarios: msg!("Scenarios"),
     all_scenarios: msg!("All scenarios"),
     lock: msg!("Lock"),
@@ -177,19 +178,20 @@ messages! {
     next_level: msg!("Continue →"),
 
     // Lessons
-    tour_intro: msg!("From a lost update to fencing tokens. You break each lock, and a few slides explain its repair."),
-    start_tour: msg!("Start the tour"),
+    story_intro: msg!("One shop, from no lock to the right answer, in ten minutes."),
+    read_story: msg!("Read the story"),
+    contents: msg!("Contents"),
+    to_slides: msg!("Slides"),
+    to_level: msg!("Try to break it yourself →"),
     teach: msg!("Teach a class"),
     teaching_guide: msg!("A 50-minute plan, and how to write a lesson"),
     single_file: msg!("Download this page as one offline file"),
-    whole_lesson: msg!("The whole lesson"),
+    as_article: msg!("In the story"),
     print_handout: msg!("Print a handout"),
     save_lesson: msg!("Save as Markdown"),
     predict_run: msg!("How does the run end now, and why?"),
-    course: msg!("Lessons"),
-    course_intro: msg!("From a single Redis command to whether you need a lock at all. Predict each outcome, then \
-        watch the run."),
-    last_stop: msg!("Do you need a lock at all? →"),
+    course: msg!("Further lessons"),
+    course_intro: msg!("Each takes one topic further than the story. Predict the outcome, then change one thing."),
     key_points: msg!("Key points"),
     table_intro: msg!("Each fault is tried at many moments, with a TTL of 3 s."),
     stale_report: msg!("The definition has changed since this report. Review it again to check your edit."),
@@ -308,7 +310,7 @@ pub fn theme(theme: Theme, language: Language) -> &'static str {
 /// Returns the title of a scenario topic, falling back to its directory name.
 pub fn topic(name: &str, language: Language) -> &str {
     let message = match name {
-        "tour" => msg!("The tour"),
+        "tour" => msg!("The basics"),
         "basics" => msg!("The basics"),
         "crash" => msg!("Holder crashes"),
         "release" => msg!("Releasing another client's lock"),

@@ -4,7 +4,7 @@ use locklab_core::teach::lesson::Lesson;
 
 #[test]
 fn lesson_errors_include_the_line_number() {
-    let valid = include_str!("../../../docs/lessons/01-setnx.md");
+    let valid = include_str!("lesson.md");
     let error = |text: &str| Lesson::parse(text).expect_err("invalid lesson").to_string();
     let errors = [
         error(""),
@@ -21,6 +21,8 @@ fn lesson_errors_include_the_line_number() {
         error(&valid.replace("## Question", "A late paragraph.\n\n## Question")),
         error(&format!("```toml mine.toml\ntitle = 'x'\nlock = [\n```\n{valid}")),
         error(&valid.repeat(40)),
+        error("# A title\n\n```console\nlocklab run tour/failover\n```\n\n## Question"),
+        error("# A title\n\n```diff\n+a\n```\n\n```diff\n+b\n```"),
     ];
     expect_test::expect![[r###"
         line 1: expected a title: `# ...`
@@ -36,7 +38,9 @@ fn lesson_errors_include_the_line_number() {
         line 49: no slide would show this
         line 11: expected the heading "## Question"
         line 3: invalid TOML: unclosed array, expected `]`
-        line 1: a lesson may have at most 64 kB"###]]
+        line 1: a lesson may have at most 64 kB
+        line 7: after a run in the introduction, expected a `### heading` for the run in question
+        line 7: a run may have only one `diff` block"###]]
     .assert_eq(&errors.join("\n"));
 }
 

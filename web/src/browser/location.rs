@@ -1,4 +1,4 @@
-//! The page URL and session history. A route is the URL's fragment without the `#`, such as `lessons/01-setnx`.
+//! The page URL and session history. A route is the URL's fragment without the `#`, such as `lessons/v1`.
 
 use gloo::events::EventListener;
 use gloo::utils::{history, window};

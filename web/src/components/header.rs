@@ -62,3 +62,11 @@ pub fn guide_url(stem: &str, language: Language) -> String {
         Language::Chinese => format!("./guide-docs-zh-{stem}.html"),
     }
 }
+
+/// Returns the address of the story as an article.
+pub fn story_url(language: Language) -> &'static str {
+    match language {
+        Language::English => "./story.html",
+        Language::Chinese => "./story.zh.html",
+    }
+}

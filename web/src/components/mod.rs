@@ -30,7 +30,8 @@ mod search;
 mod select;
 mod showcase;
 mod size;
+mod story;
 mod timeline;
-mod tour;
 
 pub use app::{App, AppProperties};
+pub use story::{StoryPage, StoryProperties};

@@ -24,8 +24,7 @@ pub fn narrator(state: &State, dispatch: &Callback<Action>) -> Html {
         Some(_) if is_question => tr!("Show me"),
         Some(next) => next.action.clone().unwrap_or_else(|| tr!("Continue")),
         None if state.view != View::Lessons => tr!("Done"),
-        None if state.lessons.is_tour && state.neighbor_route(true).is_some() => tr!("Continue"),
-        None if state.neighbor_route(true).is_some() => tr!("Next lesson →"),
+        None if state.neighbor_route(true).is_some() => tr!("Continue"),
         None => tr!("All lessons →"),
     };
     let class = (!is_question).then_some("primary");
@@ -46,7 +45,7 @@ pub fn narrator(state: &State, dispatch: &Callback<Action>) -> Html {
                         { feedback(presentation, language) }
                     }
                 </p>
-                { prose_about(slide.text.in_language(language), &client_names(presentation)) }
+                { prose_about(slide.text.in_language(language), &presentation.slide().client_names()) }
                 if is_question {
                     { answers(presentation, language, dispatch) }
                 }
@@ -63,11 +62,6 @@ pub fn narrator(state: &State, dispatch: &Callback<Action>) -> Html {
     }
 }
 
-fn client_names(presentation: &Presentation) -> Vec<&str> {
-    let clients = presentation.slide().loaded.run().into_iter().flat_map(|run| &run.history.header.clients);
-    clients.map(|client| client.name.as_str()).collect()
-}
-
 fn answers(presentation: &Presentation, language: Language, dispatch: &Callback<Action>) -> Html {
     let answer = |(index, (text, _)): (usize, &(Text, bool))| {
         // The clicked answer disappears with its slide, so move the focus to the continue button.
@@ -78,7 +72,7 @@ fn answers(presentation: &Presentation, language: Language, dispatch: &Callback<
         let is_predicted = presentation.prediction == Some(index);
         html! {
             <button type="button" class="answer" aria-pressed={is_predicted.to_string()} {onclick}>
-                { inline_about(text.in_language(language), &client_names(presentation)) }
+                { inline_about(text.in_language(language), &presentation.slide().client_names()) }
             </button>
         }
     };

@@ -10,7 +10,7 @@ use super::picture_options::{detail_toggle, save_buttons};
 use super::playback::{Playback, PlaybackProperties};
 use super::player::control;
 use super::run::slide_code;
-use super::{game, matrix};
+use super::{game, lessons};
 use crate::messages::messages;
 use crate::state::{Action, Picture, SlideAction, State, View};
 
@@ -35,7 +35,6 @@ pub fn Projector(properties: &PlaybackProperties) -> Html {
         <div class={classes!("projector", is_pointing.then_some("is-pointing"))} onpointermove={on_pointer.clone()}
             onpointerdown={on_pointer}>
             { match state.view {
-                View::Compare => matrix::view(state, dispatch),
                 View::Game => game::view(state, dispatch),
                 _ => slide(state, dispatch),
             } }
@@ -86,6 +85,7 @@ fn options(state: &State, dispatch: &Callback<Action>) -> Html {
                     { save_buttons(state) }
                 }
             }
+            { lessons::counterpart_link(state) }
             <button type="button" class="leave" onclick={dispatch.reform(|_| Action::Escape)}>{ messages.leave }</button>
         </nav>
     }

@@ -46,6 +46,21 @@ pub fn with_code(text: &str) -> Html {
     text.split('`').enumerate().map(part).collect()
 }
 
+/// Renders code in which `+` and `-` start the changed lines, and `#` starts a comment.
+pub fn listing(code: &str) -> Html {
+    let line = |line: &str| {
+        let (sign, line) = line.split_at(usize::from(line.starts_with(['+', '-', ' '])));
+        let tag = match sign {
+            "+" => "ins",
+            "-" => "del",
+            _ => "span",
+        };
+        let (code, comment) = line.split_at(line.find(" # ").unwrap_or(line.len()));
+        html! { <@{tag}><span class="sign">{ sign }</span>{ code }<span class="muted">{ comment }</span></@> }
+    };
+    html! { <pre class="lesson-listing">{ for code.lines().map(line) }</pre> }
+}
+
 /// Renders labelled paragraphs, such as a root cause and its fix.
 pub fn definitions(items: Vec<(Text, Text)>, language: Language, render: impl Fn(&Text) -> Html) -> Html {
     html! {

@@ -60,7 +60,7 @@ pub fn doors(language: Language) -> Html {
     let messages = messages(language);
     html! {
         <p class="doors">
-            <a href="#tour">{ messages.to_tour }</a>
+            <a href="#game">{ messages.to_game }</a>
             <a href="#design">{ messages.to_design }</a>
             <a href={guide_url("getting-started", language)}>{ messages.to_cli }</a>
         </p>

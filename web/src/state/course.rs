@@ -1,20 +1,36 @@
-//! The course, which is all lessons in `docs/lessons`, and a teacher's own lesson.
+//! The story and the further lessons in `docs/lessons`, and a teacher's own lesson.
 
 use std::sync::{Arc, LazyLock};
 
 use locklab_core::api::Error;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::replay::{pack_text, unpack_text};
-use locklab_core::teach::lesson::{Lesson, LessonError, with_own_scenarios};
+use locklab_core::teach::lesson::{Lesson, LessonError, Story, with_own_scenarios};
 use locklab_core::tr;
 
 /// The stem of a teacher's own lesson is this, followed by its compressed text.
 const OWN: &str = "own-";
 
+/// The stem of each part of the story. A level of the same name belongs to that part.
+const STORY_STEMS: [&str; 12] = [
+    "no-lock",
+    "v1",
+    "v2",
+    "v3",
+    "v4",
+    "v5",
+    "failover",
+    "redlock",
+    "fencing",
+    "conditional-update",
+    "double-charge",
+    "how-to-choose",
+];
+
 /// A lesson in both languages. A teacher's own has the same text in both.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Chapter {
-    /// What a route names it by, such as `01-setnx`.
+    /// What a route names it by, such as `v1` or `07-zookeeper`.
     pub stem: String,
     /// The name of its file.
     pub file_name: String,
@@ -37,13 +53,25 @@ impl Chapter {
         }))
     }
 
+    /// Returns the parts of the story, and then the further lessons.
+    pub fn built_in() -> impl Iterator<Item = &'static Arc<Chapter>> {
+        STORY.iter().chain(COURSE.iter())
+    }
+
+    fn from_source(stem: &str, source: Text) -> Arc<Chapter> {
+        let lessons = Language::ALL.map(|language| {
+            Lesson::parse(source.in_language(language)).unwrap_or_else(|error| panic!("{stem}: {error}"))
+        });
+        Arc::new(Chapter { stem: stem.to_owned(), file_name: format!("{stem}.md"), source, lessons })
+    }
+
     /// Returns the lesson with this stem, if there is one.
     ///
     /// # Errors
     /// Fails if the stem holds an incomplete or invalid lesson.
     pub fn find(stem: &str) -> Result<Option<Arc<Chapter>>, Error> {
         let Some(code) = stem.strip_prefix(OWN) else {
-            return Ok(COURSE.iter().find(|chapter| chapter.stem == stem).cloned());
+            return Ok(Chapter::built_in().find(|chapter| chapter.stem == stem).cloned());
         };
         let text = unpack_text(code).ok_or_else(|| {
             Error::new(tr!("the lesson in this link is incomplete; ask for the whole link, or for the file"))
@@ -54,6 +82,16 @@ impl Chapter {
     /// Returns whether it is a teacher's own lesson, which is untrusted.
     pub fn is_own(&self) -> bool {
         self.stem.starts_with(OWN)
+    }
+
+    /// Returns whether it is a part of the story.
+    pub fn is_in_story(&self) -> bool {
+        STORY_STEMS.contains(&self.stem.as_str())
+    }
+
+    /// Returns the title up to its colon, such as `v1`.
+    pub fn short_title(&self, language: Language) -> &str {
+        self.lesson(language).title.split([':', '：']).next().unwrap_or_default()
     }
 
     /// Returns the lesson in one language.
@@ -69,6 +107,11 @@ impl Chapter {
 
     pub(super) fn locate(&self, error: LessonError) -> Error {
         error.in_file(&self.file_name, self.source.english())
+    }
+
+    /// Like [`Chapter::text`], for a part that a lesson need not have.
+    pub(super) fn optional_text(&self, part: impl Fn(&Lesson) -> Option<&str>) -> Option<Text> {
+        Some(Text::new(part(self.lesson(Language::English))?, part(self.lesson(Language::Chinese))?))
     }
 
     /// Returns one part of the lesson in both languages.
@@ -87,41 +130,37 @@ macro_rules! course {
     };
 }
 
-/// All lessons. The index of each is its number.
+/// The lessons that go further than the story.
 pub static COURSE: LazyLock<Vec<Arc<Chapter>>> = LazyLock::new(|| {
     let files = course! {
-        "00-lost-update"
-        "01-setnx"
-        "02-setnx-and-expire"
-        "03-foreign-release"
-        "04-get-then-del"
-        "05-a-lease-is-not-a-mutex"
-        "06-check-then-act"
-        "07-the-watchdog"
-        "08-watchdog-limits"
-        "09-fencing"
-        "10-token-requirements"
-        "11-failover"
-        "12-redlock"
-        "13-redlock-pauses"
-        "14-redlock-clocks"
-        "15-zookeeper"
-        "16-database-locks"
-        "17-deadlock"
-        "18-do-you-need-a-lock"
-        "19-sentinel-and-cluster"
-        "20-lock-misuse"
-        "21-a-lock-is-not-exactly-once"
+        "01-get-then-del"
+        "02-check-then-act"
+        "03-token-requirements"
+        "04-redlock"
+        "05-redlock-pauses"
+        "06-redlock-clocks"
+        "07-zookeeper"
+        "08-database-locks"
+        "09-deadlock"
+        "10-sentinel-and-cluster"
+        "11-lock-misuse"
     };
-    let chapter = |(stem, english, chinese): (&str, &str, &str)| {
-        let lessons =
-            [english, chinese].map(|text| Lesson::parse(text).unwrap_or_else(|error| panic!("{stem}: {error}")));
-        Arc::new(Chapter {
-            stem: stem.to_owned(),
-            file_name: format!("{stem}.md"),
-            source: Text::new(english, chinese),
-            lessons,
-        })
-    };
-    files.into_iter().map(chapter).collect()
+    files.into_iter().map(|(stem, english, chinese)| Chapter::from_source(stem, Text::new(english, chinese))).collect()
 });
+
+/// The parts of the story.
+pub static STORY: LazyLock<Vec<Arc<Chapter>>> = LazyLock::new(|| {
+    let parts = Language::ALL.map(|language| story(language).parts);
+    assert!(parts.iter().all(|parts| parts.len() == STORY_STEMS.len()), "each part has a stem");
+    let source = |index: usize| Text::from_fn(|language| parts[language as usize][index].clone());
+    STORY_STEMS.iter().enumerate().map(|(index, stem)| Chapter::from_source(stem, source(index))).collect()
+});
+
+/// Returns the story in one language.
+pub fn story(language: Language) -> Story {
+    let text = match language {
+        Language::English => include_str!("../../../docs/lessons/story.md"),
+        Language::Chinese => include_str!("../../../docs/zh/lessons/story.md"),
+    };
+    Story::split(text).expect("the story is valid")
+}

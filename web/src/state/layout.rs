@@ -12,7 +12,9 @@ use locklab_core::view::svg::{
 };
 use locklab_core::view::{Axis, AxisMode, Diagram, Element, Point, Scene};
 
-use super::{Cursor, LoadedRun, RunComparison, ShownRun, SlideKind, State, TRACK_LENGTH, View, Viewport};
+use super::{
+    Cursor, LoadedRun, Position, RunComparison, ShownRun, Slide, SlideKind, State, TRACK_LENGTH, View, Viewport,
+};
 
 /// Limits the zoom: a timeline that will be enlarged is drawn at least this many pixels wide.
 const MIN_ENLARGED_WIDTH: u32 = 700;
@@ -215,6 +217,30 @@ impl LayoutInput {
             .map(|scene| zoomed(scene, &Options { axis: AxisMode::suited_to(scene), ..layout.options[0].clone() }))
             .fold(current_height, i64::max)
     }
+}
+
+/// Returns the options of a picture outside the player: the timeline of the last of a run's `slides`, with the events
+/// that any of them is about. Returns `None` before the run has started.
+pub fn still_options(slides: &[Slide], language: Language) -> Option<Options> {
+    let slide = slides.last()?;
+    let present = match slide.position {
+        Position::Start => return None,
+        Position::At(point) => Some(point),
+        Position::End => None,
+    };
+    Some(Options {
+        language,
+        present,
+        focus: slide.focus.clone(),
+        dims_past: false,
+        mentioned: slides.iter().flat_map(|slide| slide.focus.iter().copied()).collect(),
+        style: StyleSheet::External,
+        hover: Hover::Page,
+        legend: Some(Symbols::default()),
+        detail: Detail::Simple,
+        spacing: Spacing::Compact,
+        ..Options::default()
+    })
 }
 
 fn scenes(runs: &[Rc<LoadedRun>]) -> impl Iterator<Item = &Scene> {

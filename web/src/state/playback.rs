@@ -5,6 +5,7 @@
 use std::cmp::Reverse;
 use std::rc::Rc;
 
+use locklab_core::i18n::Text;
 use locklab_core::view::{AxisMode, Point};
 
 use super::{Cursor, Deck, Move, Position, Slide, SlideKind, State, TRACK_LENGTH, View, Viewport};
@@ -48,6 +49,11 @@ impl Presentation {
         self.deck.slides[..=self.index].iter().filter(|slide| Rc::ptr_eq(&slide.loaded, &self.slide().loaded))
     }
 
+    /// Returns the lesson's own listing that applies to the current slide.
+    pub fn listing(&self) -> Option<&Text> {
+        self.deck.slides[..=self.index].iter().rev().find_map(|slide| slide.listing.as_ref())
+    }
+
     /// Returns the next slide, unless this is the last.
     pub fn next(&self) -> Option<&Slide> {
         self.deck.slides.get(self.index + 1)
@@ -77,7 +83,7 @@ impl State {
     }
 
     pub(super) fn apply_slide_action(mut self, action: SlideAction) -> State {
-        // Without slides, the keys move between lessons (the tour's table counts as one), or control playback.
+        // Without slides, the keys move between levels, or control playback.
         let Some(shown) = &mut self.presentation else {
             return match (self.view, action) {
                 (View::Compare | View::Lessons | View::Game, _) => {

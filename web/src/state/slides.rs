@@ -1,7 +1,8 @@
 //! Turns a run or a lesson into slides: the moments at which playback stops, each with its sentence.
 //!
-//! A lesson consists of [`Demo`]s, which are runs with commentary. The first (`reveal`) answers the lesson's question,
-//! and the others (`variations`) each change something. A [`Cue`] names the events at which a slide stops.
+//! A lesson consists of [`Demo`]s, which are runs with commentary. One (`reveal`) answers the lesson's question, a
+//! `prelude` may come before it, and the `variations` each change something. A [`Cue`] names the events at which a
+//! slide stops.
 
 use std::rc::Rc;
 
@@ -20,8 +21,6 @@ pub struct Deck {
     pub slides: Vec<Slide>,
     /// Each answer, and whether it is correct.
     pub answers: Vec<(Text, bool)>,
-    /// In an excerpt, the lesson's run before the first slide's. The first slides show how their code differs from it.
-    pub preceding_run: Option<Rc<LoadedRun>>,
 }
 
 /// A moment at which playback stops, with its text.
@@ -43,6 +42,8 @@ pub struct Slide {
     pub gives_answer: bool,
     /// The label of the button that leads to this slide, if it starts a changed run.
     pub action: Option<Text>,
+    /// The lesson's own [listing](Demo::listing), on the first slide that it applies to.
+    pub listing: Option<Text>,
 }
 
 /// A position in a run.
@@ -81,6 +82,7 @@ impl Slide {
             kind,
             gives_answer: false,
             action: None,
+            listing: None,
         }
     }
 
@@ -106,6 +108,22 @@ impl Slide {
             _ => Point { time: run.scene.times[event as usize], event },
         };
         Ok(Slide { position: Position::At(next), ..slide })
+    }
+
+    /// Returns the names of the run's clients, which get their colors in the text.
+    pub fn client_names(&self) -> Vec<&str> {
+        self.loaded
+            .run()
+            .into_iter()
+            .flat_map(|run| &run.history.header.clients)
+            .map(|client| client.name.as_str())
+            .collect()
+    }
+
+    /// Makes this the first slide of a demo, with its heading and its listing.
+    fn open(&mut self, chapter: &Chapter, demo: impl Fn(&Lesson) -> &Demo) {
+        self.action = chapter.optional_text(|lesson| demo(lesson).action.as_deref());
+        self.listing = chapter.optional_text(|lesson| demo(lesson).listing.as_deref());
     }
 
     /// Creates the slide of a finished run.
@@ -134,7 +152,7 @@ impl Deck {
         Some(deck)
     }
 
-    /// Runs all demos of a lesson and creates its slides. The first run decides which answers are correct.
+    /// Runs all demos of a lesson and creates its slides. The run in question decides which answers are correct.
     ///
     /// # Errors
     /// Fails if the lesson names an unknown lock, setting or event, goes back in time, or has not exactly one right
@@ -142,36 +160,36 @@ impl Deck {
     pub fn of_lesson(chapter: &Chapter, runner: &mut Runner) -> Result<Deck, NotLoaded<LessonError>> {
         let lesson = chapter.lesson(Language::English);
         let properties: Vec<Property> = lesson.answers.iter().flat_map(|answer| answer.claim.properties()).collect();
-        let first = run_demo(&lesson.reveal, &properties, runner)?;
-        let mut deck = Deck { answers: graded_answers(chapter, shown(&first))?, ..Deck::default() };
+        let asked = run_demo(&lesson.reveal, &properties, runner)?;
+        let mut deck = Deck { answers: graded_answers(chapter, shown(&asked))?, ..Deck::default() };
 
-        deck.add_introduction(chapter, &first, |lesson| &lesson.reveal);
-        deck.add_narration(chapter, &first, |lesson| &lesson.lead_up)?;
+        if let Some(prelude) = &lesson.prelude {
+            let loaded = run_demo(prelude, &properties, runner)?;
+            deck.add_run(chapter, &loaded, |lesson| lesson.prelude.as_ref().expect("both languages have it"))?;
+        }
+        let first_slide = deck.slides.len();
+        deck.add_introduction(chapter, &asked, |lesson| &lesson.reveal);
+        deck.add_narration(chapter, &asked, |lesson| &lesson.lead_up)?;
         let question = chapter.text(|lesson| &lesson.question);
         match &lesson.question_cue {
             Some(cue) => {
-                deck.add_in_order(Slide { kind: SlideKind::Question, ..Slide::at_cue(&first, cue, question)? }, cue)?
+                deck.add_in_order(Slide { kind: SlideKind::Question, ..Slide::at_cue(&asked, cue, question)? }, cue)?
             }
-            None if deck.slides.is_empty() => {
-                deck.slides.push(Slide { kind: SlideKind::Question, ..Slide::new(&first, Position::Start, question) })
+            None if deck.slides.len() == first_slide => {
+                deck.slides.push(Slide { kind: SlideKind::Question, ..Slide::new(&asked, Position::Start, question) })
             }
             None => deck.add_with_last_picture(SlideKind::Question, question),
         }
+        deck.slides[first_slide].open(chapter, |lesson| &lesson.reveal);
         let after_question = deck.slides.len();
-        deck.add_rest_of_run(chapter, &first, |lesson| &lesson.reveal)?;
+        deck.add_rest_of_run(chapter, &asked, |lesson| &lesson.reveal)?;
         // The first narrated slide after the question gives the answer. Without narration, the verdict slide does.
         let answer = if lesson.reveal.narration.is_empty() { deck.slides.len() - 1 } else { after_question };
         deck.slides[answer].gives_answer = true;
 
         for (index, variation) in lesson.variations.iter().enumerate() {
             let loaded = run_demo(variation, &properties, runner)?;
-            let first_slide = deck.slides.len();
-            deck.add_introduction(chapter, &loaded, |lesson| &lesson.variations[index]);
-            deck.add_rest_of_run(chapter, &loaded, |lesson| &lesson.variations[index])?;
-            deck.slides[first_slide].action = variation
-                .action
-                .is_some()
-                .then(|| chapter.text(|lesson| lesson.variations[index].action.as_deref().unwrap_or_default()));
+            deck.add_run(chapter, &loaded, |lesson| &lesson.variations[index])?;
         }
         if !lesson.key_points.is_empty() {
             deck.add_with_last_picture(SlideKind::KeyPoints, chapter.text(|lesson| &lesson.key_points));
@@ -180,26 +198,32 @@ impl Deck {
         Ok(deck)
     }
 
-    /// Returns the slides with these numbers, which start at 1.
-    pub(super) fn excerpt(&self, numbers: &[usize]) -> Deck {
-        let mut slides: Vec<Slide> = numbers.iter().map(|number| self.slides[number - 1].clone()).collect();
-        let asks = slides.iter().any(|slide| slide.kind == SlideKind::Question);
-        slides.iter_mut().for_each(|slide| slide.gives_answer &= asks);
-        let mut earlier = self.slides[..numbers[0]].iter().map(|slide| slide.loaded.clone());
-        let preceding_run = earlier.rfind(|loaded| !Rc::ptr_eq(loaded, &slides[0].loaded));
-        Deck { slides, answers: self.answers.clone(), preceding_run }
+    /// Returns the slides of each run.
+    pub fn runs(&self) -> impl Iterator<Item = &[Slide]> {
+        self.slides.chunk_by(|slide, next| Rc::ptr_eq(&slide.loaded, &next.loaded))
     }
 
-    /// Returns the part of this lesson that one of its slides is in.
-    pub(super) fn stage_of(&self, slide: &Slide) -> Stage {
-        let mut earlier = self.slides.iter().take_while(|other| other.text != slide.text);
-        if !Rc::ptr_eq(&slide.loaded, &self.slides[0].loaded) {
-            Stage::Variation
-        } else if earlier.any(|other| other.kind == SlideKind::Question) {
-            Stage::Reveal
-        } else {
-            Stage::Question
+    /// Returns the part of this lesson that the slide with this index is in.
+    pub(super) fn stage_of(&self, index: usize) -> Stage {
+        match self.slides[..index].iter().find(|slide| slide.kind == SlideKind::Question) {
+            None => Stage::Question,
+            Some(question) if Rc::ptr_eq(&question.loaded, &self.slides[index].loaded) => Stage::Reveal,
+            Some(_) => Stage::Variation,
         }
+    }
+
+    /// Adds all slides of a run that has no question.
+    fn add_run(
+        &mut self,
+        chapter: &Chapter,
+        loaded: &Rc<LoadedRun>,
+        demo: impl Fn(&Lesson) -> &Demo,
+    ) -> Result<(), LessonError> {
+        let first = self.slides.len();
+        self.add_introduction(chapter, loaded, &demo);
+        self.add_rest_of_run(chapter, loaded, &demo)?;
+        self.slides[first].open(chapter, demo);
+        Ok(())
     }
 
     fn add_in_order(&mut self, slide: Slide, cue: &Cue) -> Result<(), LessonError> {
@@ -229,7 +253,8 @@ impl Deck {
 
     /// Adds a slide that shows the same moment and picture as the last slide.
     fn add_with_last_picture(&mut self, kind: SlideKind, text: Text) {
-        let next = |last: &Slide| Slide { kind, text, gives_answer: false, action: None, ..last.clone() };
+        let next =
+            |last: &Slide| Slide { kind, text, gives_answer: false, action: None, listing: None, ..last.clone() };
         self.slides.extend(self.slides.last().map(next));
     }
 

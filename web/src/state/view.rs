@@ -1,7 +1,7 @@
 //! Views and URL routing.
 //!
 //! The URL fragment is either a replay code (`L1-…`, optionally followed by `&step=…` or `&at=…`, `&with=…`,
-//! `&axis=events` and `&draft=…`) or the name of a view with an optional path, such as `lessons/01-setnx`. Either
+//! `&axis=events` and `&draft=…`) or the name of a view with an optional path, such as `lessons/v1`. Either
 //! kind of fragment is called a route.
 
 use std::rc::Rc;
@@ -60,9 +60,6 @@ pub const LOADED_RUN_ROUTE: &str = "file";
 /// The route that shows the user's work on the timeline.
 pub const WORK_ROUTE: &str = "timeline";
 
-/// The route of the tour's first stop.
-pub const TOUR_ROUTE: &str = "tour";
-
 impl View {
     /// The places in the navigation bar, each with its route.
     pub const NAVIGATION: [(View, &'static str); 4] =
@@ -120,7 +117,6 @@ impl State {
             View::Run | View::Embed => self.run_route(),
             View::Review => Some(format!("review{}", self.review.route())),
             View::Lessons | View::Game => Some(self.lessons_route()),
-            View::Compare if self.lessons.is_tour => Some(self.lessons_route()),
             View::Design => self.design_link().or(Some("design".to_owned())),
             View::Compare => Some(if self.matrix.is_full { "compare/all".to_owned() } else { self.showcase.route() }),
         }
@@ -192,7 +188,7 @@ impl State {
     /// Opens a URL fragment.
     pub(super) fn navigate(mut self, route: &str) -> State {
         self = self.end_presentation();
-        (self.lessons.is_tour, self.lessons.notes) = (false, None);
+        self.lessons.notes = None;
         let (slug, rest) = route.split_once('/').unwrap_or((route, ""));
         match slug {
             LOADED_RUN_ROUTE if !self.loaded.is_lesson => State { view: View::Run, ..self },
@@ -205,7 +201,6 @@ impl State {
             "game" => self.navigate_to_game(rest),
             "design" => self.navigate_to_design(rest),
             "review" => self.navigate_to_review(rest),
-            TOUR_ROUTE => self.navigate_to_tour(rest),
             _ if self.view == View::Embed => self.open_permalink(route),
             _ => State { view: View::Run, ..self }.open_permalink(route),
         }

@@ -235,7 +235,8 @@ fn a_fault_after_a_partition_from_several_nodes_is_editable() {
 #[test]
 fn the_route_keeps_an_unfinished_edit() {
     let state = State::new(Language::English).apply(Action::EditText("[[fault]]\npause = \"&A".into()));
-    let (route, elsewhere) = (state.route().expect("a run has a route"), state.apply(Action::Navigate("tour".into())));
+    let (route, elsewhere) =
+        (state.route().expect("a run has a route"), state.apply(Action::Navigate("lessons/no-lock".into())));
     for from in [State::new(Language::English), elsewhere] {
         assert_eq!(
             from.apply(Action::Navigate(route.clone())).invalid_draft(),

@@ -1,4 +1,4 @@
-use locklab_web::{Action, COURSE, LessonAction, SlideAction, SlideKind, Stage, State, TOUR, View};
+use locklab_web::{Action, LessonAction, STORY, SlideAction, SlideKind, Stage, State, View};
 
 use crate::{next_slide, open, render};
 
@@ -11,29 +11,29 @@ fn question(mut state: State) -> State {
 
 #[test]
 fn the_answer_is_hidden_until_the_prediction() {
-    let asked = question(open("lessons/01-setnx"));
+    let asked = question(open("lessons/v1"));
     let html = render(asked.clone());
     assert!(html.contains(">crashed<") && !html.contains("is-correct") && !html.contains("deadlock"));
 
-    let answered = asked.apply(Action::Slide(SlideAction::Predict(0))).apply(Action::Tick(u32::MAX));
+    let answered = asked.apply(Action::Slide(SlideAction::Predict(1))).apply(Action::Tick(u32::MAX));
     let html = render(answered.clone());
     assert!(
         html.contains("is-incorrect")
             && html.contains("The answer: Never.")
             && html.contains("deadlock (B still waiting)")
     );
-    assert_eq!(answered.apply(Action::Slide(SlideAction::Predict(2))), answered, "it is too late to change");
+    assert_eq!(answered.apply(Action::Slide(SlideAction::Predict(0))), answered, "it is too late to change");
 }
 
 #[test]
-fn next_visits_every_stop_and_previous_retraces_it() {
-    let mut states = vec![open("tour")];
+fn next_visits_every_part_and_previous_retraces_it() {
+    let mut states = vec![open("lessons/no-lock")];
     while let Some(last) = states.last().filter(|state| state.open_stem().is_some()) {
         states.push(next_slide(last));
     }
     let mut stems: Vec<_> = states.iter().filter_map(State::open_stem).collect();
     stems.dedup();
-    assert_eq!(stems, TOUR.iter().map(|stop| stop.stem).collect::<Vec<_>>());
+    assert_eq!(stems, STORY.iter().map(|part| &part.stem).collect::<Vec<_>>());
     assert_eq!(states.pop().unwrap().route().as_deref(), Some("lessons"));
     for pair in states.windows(2) {
         let back = pair[1].apply(Action::Slide(SlideAction::Previous));
@@ -45,28 +45,21 @@ fn next_visits_every_stop_and_previous_retraces_it() {
 
 #[test]
 fn a_link_restores_the_slide() {
-    let state = open("lessons/08-watchdog-limits/10");
-    assert_eq!(state.route().as_deref(), Some("lessons/08-watchdog-limits/10"));
-    assert!(render(state).contains("1\u{a0}s left"));
-    assert_eq!(open("lessons/01-setnx/999").route().as_deref(), Some("lessons/01-setnx/11"));
+    let state = open("lessons/v5/4");
+    assert_eq!(state.route().as_deref(), Some("lessons/v5/4"));
+    assert!(render(state).contains("paused for 15\u{a0}s"));
+    assert_eq!(open("lessons/v1/999").route().as_deref(), Some("lessons/v1/6"));
     assert_eq!(open("lessons/99-nothing").route().as_deref(), Some("lessons"));
 }
 
 #[test]
-fn a_tour_link_to_another_lesson_opens_that_lesson() {
-    let route = |link| open(link).route().unwrap();
-    assert_eq!(route("tour/05-a-lease-is-not-a-mutex/6"), "lessons/05-a-lease-is-not-a-mutex/6");
-    assert_eq!(route("tour/99-nothing/6"), "lessons");
-}
-
-#[test]
 fn a_card_says_what_its_lesson_teaches() {
-    assert!(render(open("lessons")).contains("Why a crashed holder blocks every other client"));
+    assert!(render(open("lessons")).contains("Why the owner check and the delete"));
 }
 
 #[test]
 fn the_workbench_shows_all_of_a_lessons_run() {
-    let lesson = question(open("lessons/07-the-watchdog"));
+    let lesson = question(open("lessons/v5"));
     assert!(!lesson.loaded.is_editable());
     let workbench = lesson.apply(Action::Navigate(lesson.run_route().unwrap()));
     assert!(workbench.view == View::Run && workbench.loaded.is_editable() && !workbench.hides_future());
@@ -75,10 +68,10 @@ fn the_workbench_shows_all_of_a_lessons_run() {
 
 #[test]
 fn teachers_notes_show_the_answers_and_follow_the_lesson() {
-    let notes = open("lessons/01-setnx/notes");
+    let notes = open("lessons/v1/notes");
     assert!(render(notes.clone()).contains("is-correct"));
-    let (stem, stage) = next_slide(&question(open("lessons/02-setnx-and-expire"))).presented_stage().unwrap();
+    let (stem, stage) = next_slide(&question(open("lessons/v2"))).presented_stage().unwrap();
     let followed = notes.apply(Action::Lesson(LessonAction::Follow(stem, stage)));
-    assert_eq!(followed.route(), Some(format!("lessons/{}/notes", COURSE[2].stem)));
+    assert_eq!(followed.route(), Some(format!("lessons/{}/notes", STORY[2].stem)));
     assert_eq!((followed.lessons.notes, followed.presented_stage()), (Some(Stage::Reveal), None));
 }

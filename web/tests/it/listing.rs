@@ -21,11 +21,11 @@ fn displayed(route: &str) -> Vec<String> {
 
 #[test]
 fn a_lesson_shows_commands_instead_of_the_definition_language() {
-    assert_eq!(displayed("lessons/07-the-watchdog")[..2], ["acquire:", "SET lock A-1 NX PX 6000"]);
-    assert_eq!(displayed("lessons/09-fencing/3")[1], "EVAL @acquire 2 lock {lock}:fence A-1 6000");
+    assert_eq!(displayed("lessons/v5")[..2], ["acquire:", "SET lock A-1 NX PX 10000"]);
+    assert_eq!(displayed("lessons/fencing")[1], "EVAL @acquire 2 lock {lock}:fence A-1 10000");
     // A crashes before it sends the last two.
-    let setnx_and_expire = ["acquire:", "SETNX lock A-1", "EXPIRE lock 6", "release:", "DEL lock"];
-    assert_eq!(displayed("lessons/02-setnx-and-expire"), setnx_and_expire);
+    let setnx_and_expire = ["acquire:", "SETNX lock A-1", "EXPIRE lock 10", "release:", "DEL lock"];
+    assert_eq!(displayed("lessons/v2/99"), setnx_and_expire);
     for route in COURSE.iter().flat_map(|chapter| [1, 99].map(|slide| format!("lessons/{}/{slide}", chapter.stem))) {
         let code = displayed(&route).join("\n");
         assert!(["->", "{key", "{token", "{ttl"].iter().all(|syntax| !code.contains(syntax)), "{route}: {code}");
@@ -34,11 +34,9 @@ fn a_lesson_shows_commands_instead_of_the_definition_language() {
 
 #[test]
 fn a_slide_marks_what_differs_from_the_previous_run() {
-    assert!(changes("tour/01-setnx").is_empty());
-    assert_eq!(changes("tour/01-setnx/99"), ["+EXPIRE {key} {ttl_s}"]);
-    assert_eq!(changes("lessons/20-lock-misuse/99"), ["+lock", "+unlock"]);
-    assert!(changes("tour/07-the-watchdog").join("\n").contains("+EVAL @renew"));
-    assert!(changes("lessons/09-fencing").is_empty());
+    assert_eq!(changes("lessons/11-lock-misuse/99"), ["+lock", "+unlock"]);
+    assert!(changes("lessons/01-get-then-del/99").join("\n").contains("+EVAL @release"));
+    assert!(changes("lessons/fencing").is_empty());
 }
 
 #[test]
@@ -68,7 +66,7 @@ fn a_client_is_marked_at_the_command_or_write_that_it_sends() {
 
 #[test]
 fn the_command_that_a_slide_is_about_is_in_view_with_its_script() {
-    let excerpt = open("lessons/09-fencing/3").excerpt().unwrap();
+    let excerpt = open("lessons/fencing/2").excerpt().unwrap();
     let shown: Vec<&str> = excerpt.lock[excerpt.subject.unwrap()..].iter().map(|line| line.source.as_str()).collect();
     assert!(shown[0].contains("@acquire") && shown[1].contains("redis.call"), "{shown:?}");
 }

@@ -23,6 +23,7 @@ mod run;
 mod search;
 mod showcase;
 mod slides;
+mod story;
 mod view;
 mod viewport;
 mod work;
@@ -45,7 +46,11 @@ fn render(state: State) -> String {
 }
 
 fn render_with_handout(state: State) -> String {
-    let render = yew::LocalServerRenderer::<App>::with_props(AppProperties { state }).hydratable(false).render();
+    render_component::<App>(AppProperties { state })
+}
+
+fn render_component<C: yew::BaseComponent>(properties: C::Properties) -> String {
+    let render = yew::LocalServerRenderer::<C>::with_props(properties).hydratable(false).render();
     tokio::runtime::Builder::new_current_thread().build().expect("a runtime without I/O starts").block_on(render)
 }
 

@@ -69,13 +69,13 @@ fn cells_have_labels_and_details() {
 }
 
 #[test]
-fn the_table_of_the_tour_has_only_words_until_a_cell_is_opened() {
+fn the_main_table_has_only_words_until_a_cell_is_opened() {
     let full = with_one_cell();
-    let tour = full.apply(Action::Navigate("tour/table".into()));
+    let main = full.apply(Action::Navigate("compare".into()));
     for figure in ["unsafe</span>*", "ok ≤"] {
-        assert!(render(full.clone()).contains(figure) && !render(tour.clone()).contains(figure), "{figure}");
+        assert!(render(full.clone()).contains(figure) && !render(main.clone()).contains(figure), "{figure}");
     }
-    let html = render(update(&tour, MatrixAction::ToggleDetails(Some(("token-lua".into(), FailureMode::Pause)))));
+    let html = render(update(&main, MatrixAction::ToggleDetails(Some(("token-lua".into(), FailureMode::Pause)))));
     let (cells, details) = html.split_once("cell-result").expect("the details are open");
     assert!(
         crate::text_of(cells).contains("✕ unsafe")

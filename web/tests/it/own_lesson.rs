@@ -2,7 +2,7 @@
 
 use locklab_core::api::Error;
 use locklab_core::i18n::Language;
-use locklab_web::{Action, COURSE, ImportAction, Runner, RunnerAction, State};
+use locklab_web::{Action, Chapter, ImportAction, Runner, RunnerAction, State};
 
 use crate::worker::run_job;
 use crate::{HANDOUT, open, render_with_handout, text_of};
@@ -81,7 +81,7 @@ fn markup_makes_no_element_with_an_address_or_a_script() {
 
 #[test]
 fn every_built_in_lesson_is_a_starting_point_with_the_same_runs() {
-    for (chapter, language) in COURSE.iter().zip(Language::ALL.into_iter().cycle()) {
+    for (chapter, language) in Chapter::built_in().zip(Language::ALL.into_iter().cycle()) {
         let text = chapter.markdown(language);
         assert!(text.lines().filter(|line| line.starts_with("locklab run")).all(|line| line.contains(".toml")));
         let slides = |state: State| -> Vec<_> {
@@ -94,9 +94,9 @@ fn every_built_in_lesson_is_a_starting_point_with_the_same_runs() {
 
 #[test]
 fn a_handout_has_the_whole_lesson_with_its_answers_last() {
-    let html = render_with_handout(open("tour/01-setnx/3"));
+    let html = render_with_handout(open("lessons/v1/3"));
     let (questions, answers) = html.split_once(HANDOUT).unwrap().1.split_once("handout-answers").unwrap();
     assert!(text_of(questions).contains("When does B get the lock?") && !questions.contains("deadlock"));
-    assert!(text_of(answers).contains("(c) Never."));
+    assert!(text_of(answers).contains("(a) Never."));
     assert_eq!([questions, answers].map(|part| part.matches("<svg").count()), [1, 2]);
 }

@@ -25,9 +25,9 @@ fn every_slide_of_a_presented_run_survives_a_reload_and_the_last_one_stays() {
 }
 
 #[test]
-fn presentation_mode_follows_the_tour_and_ends_where_there_are_no_slides() {
-    let state = open("tour").apply(PRESENT);
-    for (route, stays) in [("tour/09-fencing", true), ("tour/table", true), ("lessons", false), ("L1-broken", false)] {
+fn presentation_mode_follows_the_story_and_ends_where_there_are_no_slides() {
+    let state = open("lessons/no-lock").apply(PRESENT);
+    for (route, stays) in [("lessons/fencing", true), ("game/v1", true), ("lessons", false), ("L1-broken", false)] {
         let html = render(state.apply(Action::Navigate(route.to_owned())));
         assert_eq!(html.contains("masthead"), !stays, "{route}");
     }
@@ -35,7 +35,7 @@ fn presentation_mode_follows_the_tour_and_ends_where_there_are_no_slides() {
 
 #[test]
 fn presented_labels_are_doubled_and_keep_their_size_within_a_lesson() {
-    for stem in ["00-lost-update", "11-failover", "14-redlock-clocks"] {
+    for stem in ["no-lock", "failover", "06-redlock-clocks"] {
         let zooms = [1, 99].map(|slide| layout_at_1080p(&open(&format!("lessons/{stem}/{slide}")).apply(PRESENT)).zoom);
         assert!(zooms[0] >= 200 && zooms[0] == zooms[1], "{stem}: {zooms:?}");
     }
@@ -53,7 +53,7 @@ fn an_export_has_every_picture_on_the_screen() {
         Action::Viewport(ViewportAction::ZoomIn),
         Action::SetDetail(Detail::Full),
         Action::ToggleComparison("fenced".into()),
-        Action::Navigate("lessons/09-fencing/5".into()),
+        Action::Navigate("lessons/fencing/5".into()),
         Action::Project(Picture::Diagram),
     ] {
         let before = state.export_picture(None);
@@ -87,13 +87,13 @@ fn another_run_in_the_same_tab_starts_at_its_first_slide() {
 }
 
 #[test]
-fn a_click_after_the_end_of_the_tour_changes_nothing() {
-    let state = open("tour/18-do-you-need-a-lock/99").apply(PRESENT);
+fn a_click_after_the_end_of_the_story_changes_nothing() {
+    let state = open("lessons/how-to-choose/99").apply(PRESENT);
     assert!(next_slide(&state) == state);
 }
 
 #[test]
 fn a_presented_run_keeps_its_heading_and_the_commands_that_its_slides_have_named() {
-    let text = text_of(&open("tour/07-the-watchdog/99").apply(PRESENT).export_picture(None));
-    assert!(text.contains("Fix: renew the lease") && text.contains("@renew"), "{text}");
+    let text = text_of(&open("lessons/01-get-then-del/99").apply(PRESENT).export_picture(None));
+    assert!(text.contains("Fix: compare and delete") && text.contains("@release"), "{text}");
 }

@@ -8,7 +8,7 @@ use locklab_core::view::{
     AxisMode, Bar, BarKind, Diagram, Element, ExchangeTarget, Focus, LaneOwner, Point, Prominence, Scene, Tone,
 };
 use locklab_core::wire::ClientId;
-use locklab_web::{Action, COURSE, Picture, Position, Slide, SlideAction, SlideKind, State};
+use locklab_web::{Action, Chapter, Picture, Position, Slide, SlideAction, SlideKind, State};
 
 use crate::course::slides;
 use crate::text_of;
@@ -158,7 +158,7 @@ fn colors_every_client(slide: &Slide) -> bool {
 #[test]
 fn every_slide_shows_what_its_sentence_says() {
     let mut failures = BTreeSet::new();
-    for state in COURSE.iter().flat_map(slides) {
+    for state in Chapter::built_in().flat_map(slides) {
         let shown = state.presentation.as_ref().unwrap();
         let slide = shown.slide();
         let mut check = |name: &str, holds: bool| {
@@ -189,14 +189,14 @@ fn presented(route: &str) -> State {
 #[test]
 fn a_question_dims_nothing() {
     let is_dimmed = |route| presented(route).export_picture(None).contains(" past\"");
-    assert!(is_dimmed("lessons/09-fencing/6"));
-    assert!(!is_dimmed("lessons/09-fencing/7"));
+    assert!(is_dimmed("lessons/fencing/3"));
+    assert!(!is_dimmed("lessons/fencing/4"));
 }
 
 #[test]
 fn a_presented_verdict_shows_the_demotion_or_the_refusal_that_it_names() {
     for (slide, label) in [(7, "redis becomes a replica"), (11, "NOREPLICAS")] {
-        let text = text_of(&presented(&format!("lessons/19-sentinel-and-cluster/{slide}")).export_picture(None));
+        let text = text_of(&presented(&format!("lessons/10-sentinel-and-cluster/{slide}")).export_picture(None));
         assert!(text.contains(label), "{slide}: {text}");
     }
 }

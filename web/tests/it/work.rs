@@ -17,7 +17,7 @@ fn go(state: State, route: &str) -> State {
 fn other_places_leave_the_work_alone() {
     let edited = with_run("expiry/gc-pause", "redisson").apply(set("ttl", "30s"));
     assert!(!edited.editor_text().contains("10 s lease"), "the question is no longer true");
-    for route in ["tour/03-foreign-release", "game/v4", "compare/crash/0/v1", "review", "design"] {
+    for route in ["lessons/v3", "game/v4", "compare/crash/0/v1", "review", "design"] {
         let back = go(go(edited.clone(), route), "timeline");
         assert!(back.loaded.run().unwrap().history.events == edited.loaded.run().unwrap().history.events, "{route}");
     }

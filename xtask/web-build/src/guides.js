@@ -1,4 +1,4 @@
-// In the single file, a link to a guide opens that guide's template in a dialog.
+// In the single file, a link to the story or a guide opens its template in a dialog.
 // The application empties the body when it starts.
 document.head.append(...document.querySelectorAll("template"));
 addEventListener("click", (event) => {

@@ -55,6 +55,9 @@ fn link(guide: &Path, target: &str, guides: &[PathBuf]) -> Option<String> {
         return Some(target.to_owned());
     }
     let file = guide.with_file_name(path).canonicalize().ok()?;
+    if file.ends_with("lessons/story.md") {
+        return Some(if file.ends_with("zh/lessons/story.md") { "./story.zh.html" } else { "./story.html" }.to_owned());
+    }
     if file.parent()?.ends_with("lessons") {
         return Some(format!("./#lessons/{}", file.file_stem()?.to_str()?.trim_end_matches("README")));
     }

@@ -23,7 +23,8 @@ pub fn write(site: &Path) -> anyhow::Result<()> {
             let mut sources = vec![read(site, name)?];
             if name == crate::SCRIPT {
                 page += &data(site)?;
-                sources.insert(0, include_str!("guides.js").replace('\r', ""));
+                style += &read(site, "story.css")?;
+                sources.splice(..0, [include_str!("guides.js").replace('\r', ""), read(site, "story.js")?]);
             }
             for script in sources {
                 page += &format!("<script>{script}</script>\n");
@@ -45,14 +46,14 @@ pub fn write(site: &Path) -> anyhow::Result<()> {
     Ok(fs::write(site.join("locklab.html"), page.replacen("</head>", &format!("<style>{style}</style></head>"), 1))?)
 }
 
-/// Returns the elements that hold the module and the guides.
+/// Returns the elements that hold the module, the story and the guides.
 fn data(site: &Path) -> anyhow::Result<String> {
     let module = miniz_oxide::deflate::compress_to_vec_zlib(&fs::read(site.join("locklab_bg.wasm"))?, 6);
     let mut data = format!("<script id=\"module\" type=\"text/plain\">{}</script>\n", STANDARD.encode(module));
     let mut names: Vec<String> =
         fs::read_dir(site)?.flatten().flat_map(|file| file.file_name().into_string()).collect();
     names.sort();
-    for name in names.iter().filter(|name| name.starts_with("guide-")) {
+    for name in names.iter().filter(|name| name.ends_with(".html") && *name != "index.html") {
         let guide = read(site, name)?;
         let parts = between(&guide, "lang=\"", "\"").zip(between(&guide, "<body>", "</body>"));
         let (language, body) = parts.with_context(|| format!("{name} has no language or no body"))?;

@@ -1,13 +1,13 @@
 //! Fuzzes the parser of lessons, which reach the page in files and links.
 
 use locklab_core::i18n::Language;
-use locklab_core::teach::lesson::{Lesson, with_own_scenarios};
+use locklab_core::teach::lesson::{Lesson, Story, with_own_scenarios};
 
 const LESSONS: [(&str, Language); 4] = [
-    (include_str!("../../../../docs/lessons/01-setnx.md"), Language::English),
-    (include_str!("../../../../docs/lessons/10-token-requirements.md"), Language::English),
-    (include_str!("../../../../docs/zh/lessons/01-setnx.md"), Language::Chinese),
-    (include_str!("../../../../docs/zh/lessons/10-token-requirements.md"), Language::Chinese),
+    (include_str!("../../../../docs/lessons/01-get-then-del.md"), Language::English),
+    (include_str!("../../../../docs/lessons/03-token-requirements.md"), Language::English),
+    (include_str!("../../../../docs/zh/lessons/01-get-then-del.md"), Language::Chinese),
+    (include_str!("../../../../docs/zh/lessons/03-token-requirements.md"), Language::Chinese),
 ];
 
 const DICTIONARY: &[&str] = &[
@@ -20,6 +20,7 @@ const DICTIONARY: &[&str] = &[
     "\n===\n",
     "\n```\n",
     "\n```toml a.toml\n",
+    "\n```diff\n",
     "\n~~~\n",
     "\n    ",
     "<!--",
@@ -40,6 +41,8 @@ const DICTIONARY: &[&str] = &[
 #[test]
 fn a_lesson_is_read_or_rejected_at_one_of_its_lines() {
     let samples = LESSONS.iter().flat_map(|(text, language)| [text.to_string(), with_own_scenarios(text, *language)]);
+    let story = Story::split(include_str!("../../../../docs/lessons/story.md")).expect("a valid story");
+    let samples = samples.chain([story.parts[1].clone()]);
     super::fuzz(&Vec::from_iter(samples.map(String::into_bytes)), DICTIONARY, run);
 }
 

@@ -64,15 +64,15 @@ fn lessons_and_game_pass_axe() -> anyhow::Result<()> {
             // Each selector matches once its view has finished loading.
             for (route, selector) in [
                 ("lessons", ".course li:last-child .muted:not(:empty)"),
-                ("lessons/01-setnx/notes", ".answer-key"),
-                ("lessons/01-setnx/4", ".answers"),
+                ("lessons/v1/notes", ".answer-key"),
+                ("lessons/v1/5", ".answers"),
                 ("game", ".game .course"),
                 ("game/v4", ".board"),
             ] {
                 page.open(&format!("?lang={}#{route}", appearance.language.tag())).await?;
                 page.query(By::Css(selector)).first().await?;
                 ensure_accessible(page, &format!("{route}, {}", appearance.name())).await?;
-                if route == "lessons/01-setnx/4" {
+                if route == "lessons/v1/5" {
                     page.click(".answer").await?;
                     page.click(".continue").await?;
                     page.element(".findings .is-incorrect").await?;

@@ -24,6 +24,12 @@ async fn teach_from_disk(page: &Page<'_>) -> anyhow::Result<()> {
     page.goto(format!("file://{}#lessons", file.display())).await?;
     assert!(!page.execute("return navigator.onLine", vec![]).await?.convert::<bool>()?);
 
+    page.click("a[href$='story.html']").await?;
+    crate::story::predict_and_step(page).await?;
+    page.click("#v1 .onward a").await?;
+    page.element(".board").await?;
+    page.click(".views a[href='#lessons']").await?;
+
     page.click("a[href$='teaching.html']").await?;
     fs::write(&lesson, page.text_of("dialog .language-markdown").await?)?;
     page.click("dialog .masthead a").await?;
@@ -76,7 +82,7 @@ fn a_link_is_copied_over_plain_http() -> anyhow::Result<()> {
 #[test]
 fn printing_a_lesson_gives_a_page_of_questions_and_a_page_of_answers() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
-        for link in ["?lang=en#lessons/09-fencing/4", "?lang=zh#lessons/21-a-lock-is-not-exactly-once"] {
+        for link in ["?lang=en#lessons/fencing/4", "?lang=zh#lessons/double-charge"] {
             page.open(link).await?;
             let pdf = page.print_page(PrintParameters::default()).await?;
             assert_eq!(String::from_utf8_lossy(&pdf).matches("/Type /Page\n").count(), 2, "{link}");

@@ -43,7 +43,7 @@ fn a_level_fits_every_screen_and_can_be_presented() -> anyhow::Result<()> {
         for appearance in Appearance::pairwise() {
             page.browser().emulate(appearance).await?;
             page.goto("about:blank").await?;
-            page.open(&format!("?lang={}#tour/redlock", appearance.language.tag())).await?;
+            page.open(&format!("?lang={}#game/redlock", appearance.language.tag())).await?;
             if appearance.size != Size::Phone {
                 page.click("button.present").await?;
                 ensure_in_viewport(page, &[".projector .board", ".level-pictures"], &appearance.name()).await?;

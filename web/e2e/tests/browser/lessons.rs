@@ -1,4 +1,4 @@
-//! The tour, lessons, a presenter's remote and the teacher's notes.
+//! Slides, a presenter's remote and the teacher's notes.
 
 use locklab_e2e::{Appearance, By, ElementQueryable, Language, Page, Scheme, Size, visit, visit_in_firefox};
 
@@ -24,16 +24,16 @@ pub async fn advance_to(page: &Page<'_>, selector: &str) -> anyhow::Result<()> {
 
 /// Takes the first lesson as a new visitor would, and then skips to the workbench.
 async fn first_visit(page: &Page<'_>) -> anyhow::Result<()> {
-    page.open("#lessons/00-lost-update").await?;
-    assert!(page.text_of(".slide").await?.contains("A shop has 10 items"));
-    for slide in 2..=6 {
+    page.open("#lessons/no-lock").await?;
+    assert!(page.text_of(".slide").await?.contains("A sale reads the stock"));
+    for slide in 2..=5 {
         page.click(".continue").await?;
-        page.query(By::Css(".slide-number")).with_text(format!("{slide} / 15")).first().await?;
+        page.query(By::Css(".slide-number")).with_text(format!("{slide} / 7")).first().await?;
     }
-    assert!(!page.text_of(".timeline svg").await?.contains("lost update"));
+    assert!(!page.text_of(".timeline svg").await?.contains("sold of 1"));
     page.click(".answer").await?;
-    assert!(page.text_of(".findings .is-incorrect").await?.contains("two items were sold"));
-    assert!(page.text_of(".timeline svg").await?.contains("lost update"));
+    assert!(page.text_of(".findings .is-incorrect").await?.contains("refuses the second sale"));
+    assert!(page.text_of(".timeline svg").await?.contains("sold of 1"));
     page.click(".to-workbench").await?;
     page.element(".workbench .verdict-error").await?;
 
@@ -61,17 +61,17 @@ fn a_lesson_and_a_search_work_in_firefox() -> anyhow::Result<()> {
 }
 
 #[test]
-fn the_question_and_both_verdicts_of_the_tours_lessons_fit_one_screen() -> anyhow::Result<()> {
+fn the_question_and_its_verdict_in_each_part_of_the_story_fit_one_screen() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         let screens = [(Size::Desktop, Language::English), (Size::Phone, Language::Chinese)];
         for (size, language) in screens {
             page.browser().emulate(Appearance { size, scheme: Scheme::Light, language }).await?;
-            for stop in locklab_web::TOUR.iter().filter(|stop| !stop.slides.is_empty()).map(|stop| stop.stem) {
-                page.open(&format!("?lang={}#lessons/{stop}", language.tag())).await?;
-                page.element(&format!(".notes-link[href*='{stop}']")).await?;
-                for slide in [".answers", ".outcome", ".outcome"] {
+            for stem in locklab_web::STORY.iter().map(|part| &part.stem) {
+                page.open(&format!("?lang={}#lessons/{stem}", language.tag())).await?;
+                page.element(&format!(".notes-link[href*='{stem}']")).await?;
+                for slide in [".answers", ".outcome"] {
                     advance_to(page, slide).await?;
-                    let context = format!("{stop}, {slide}, {size:?}");
+                    let context = format!("{stem}, {slide}, {size:?}");
                     let visible =
                         [".lesson-nav", ".slide", ".continue", ".timeline svg", ".diagram", ".slide-code", "body"];
                     ensure_in_viewport(page, &visible[..if size == Size::Phone { 4 } else { 7 }], &context).await?;
@@ -87,7 +87,7 @@ fn the_question_and_both_verdicts_of_the_tours_lessons_fit_one_screen() -> anyho
 fn a_remote_presents_a_lesson_in_large_labels_without_scrolling() -> anyhow::Result<()> {
     visit(Appearance { language: Language::Chinese, size: Size::Projector, scheme: Scheme::Light }, async |page| {
         page.browser().reduce_motion().await?;
-        page.open("#lessons/19-sentinel-and-cluster").await?;
+        page.open("#lessons/10-sentinel-and-cluster").await?;
         page.click("button.present").await?;
         page.element(".projector").await?;
         page.refresh().await?;
@@ -113,14 +113,14 @@ fn a_remote_presents_a_lesson_in_large_labels_without_scrolling() -> anyhow::Res
 #[test]
 fn teachers_notes_follow_the_presenting_window() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
-        page.open("#lessons/01-setnx").await?;
+        page.open("#lessons/v1").await?;
         let link = page.element(".notes-link").await?.prop("href").await?.unwrap_or_default();
         let (presenter, notes) = (page.window().await?, page.new_tab().await?);
         page.switch_to_window(notes.clone()).await?;
         page.goto(link).await?;
         assert!(page.text_of(".answer-key[aria-current=step] .is-correct").await?.contains("Never."));
         for (slide, lesson, section) in
-            [(".outcome", "01", ".card:not(.answer-key)"), (".answers", "02", ".answer-key")]
+            [(".is-correct", "v1", ".card:not(.answer-key)"), (".answers", "v2", ".answer-key")]
         {
             page.switch_to_window(presenter.clone()).await?;
             advance_to(page, slide).await?;
@@ -136,7 +136,7 @@ fn the_list_scrolls_to_the_previous_lesson() -> anyhow::Result<()> {
     visit(Appearance { size: Size::Phone, ..Appearance::default() }, async |page| {
         page.open("#lessons").await?;
         for by_link in [true, false] {
-            page.click(".course a[href='#lessons/12-redlock']").await?;
+            page.click(".course a[href='#lessons/04-redlock']").await?;
             page.element(".narrator").await?;
             if by_link {
                 page.click(".all-lessons").await?
@@ -144,7 +144,7 @@ fn the_list_scrolls_to_the_previous_lesson() -> anyhow::Result<()> {
                 page.back().await?
             }
             page.element(".course").await?;
-            ensure_in_viewport(page, &["[href='#lessons/12-redlock']"], &format!("by a link: {by_link}")).await?;
+            ensure_in_viewport(page, &["[href='#lessons/04-redlock']"], &format!("by a link: {by_link}")).await?;
             page.ensure_no_overflow().await?;
         }
         page.ensure_clean_console().await

@@ -17,6 +17,7 @@ mod run;
 mod screenshots;
 mod search;
 mod startup;
+mod story;
 mod timeline;
 mod workbench;
 

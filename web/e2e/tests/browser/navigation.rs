@@ -53,7 +53,7 @@ fn back_forward_and_reload_work_in_every_view() -> anyhow::Result<()> {
         ("a[href='#review']", ".examples [data-lock=set-nx-ex][aria-pressed=true]"),
         (".examples [data-lock=watchdog]", ".examples [data-lock=watchdog][aria-pressed=true]"),
         (".views a[href='#lessons']", ".lessons .course"),
-        ("a[href='#tour']", ".narrator"),
+        ("a[href='#lessons/no-lock']", ".narrator"),
         (".views a[href='#lessons']", ".lessons .course"),
         ("a[href='#game']", ".game .course"),
         (".course a", ".board"),

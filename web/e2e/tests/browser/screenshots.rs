@@ -63,7 +63,7 @@ fn review() -> anyhow::Result<()> {
 #[test]
 #[ignore = "overwrites docs/pictures; run with cargo xtask screenshots"]
 fn lesson() -> anyhow::Result<()> {
-    capture("lesson", "#lessons/03-foreign-release/6", &[], ".answers")
+    capture("lesson", "#lessons/v3/5", &[], ".answers")
 }
 
 #[test]

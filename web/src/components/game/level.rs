@@ -8,9 +8,9 @@ use yew::{Callback, Html, classes, html};
 use super::board::Board;
 use super::picture::Pictures;
 use crate::components::copy::CopyLink;
+use crate::components::header::story_url;
 use crate::components::picture_options::present_button;
 use crate::components::prose::inline_about;
-use crate::components::tour;
 use crate::messages::messages;
 use crate::state::{Action, GameAction, State};
 
@@ -26,12 +26,9 @@ pub fn level(state: &State, play: &Rc<Play>, dispatch: &Callback<Action>) -> Htm
     html! {
         <main key="level" class={classes!("level", game.repair.map(|_| "has-repair"))}>
             <div class="lesson-nav">
-                if state.lessons.is_tour {
-                    { tour::stops(state) }
-                } else {
-                    <a class="all-lessons" href="#game">{ messages.all_levels }</a>
-                }
+                <a class="all-lessons" href="#game">{ messages.all_levels }</a>
                 <span class="level-tools">
+                    <a class="to-article" href={format!("{}#{}", story_url(language), level.name)}>{ messages.as_article }</a>
                     <CopyLink {language} route={state.route()} />
                     { button("open-timeline", messages.open_as_timeline, GameAction::OpenTimeline, has_moves) }
                     { present_button(state, dispatch) }

@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use locklab_core::i18n::Language;
 use locklab_core::view::AxisMode;
-use locklab_core::view::svg::{Detail, Hover, Options, Spacing, StyleSheet, Symbols, Theme, svg};
+use locklab_core::view::svg::{Options, Theme, svg};
 use yew::{Html, Properties, component, html};
 
 use crate::components::outcome::headline;
-use crate::components::prose::{inline, prose};
+use crate::components::prose::{inline, listing, prose};
 use crate::messages::messages;
-use crate::state::{Chapter, Deck, Position, Slide, SlideKind};
+use crate::state::{Chapter, Deck, Position, Slide, SlideKind, still_options};
 
 /// The width of a picture in pixels, which is about that of a printed page.
 const WIDTH: u32 = 760;
@@ -27,7 +27,7 @@ pub struct HandoutProperties {
 pub fn Handout(HandoutProperties { language, chapter, deck }: &HandoutProperties) -> Html {
     let (language, messages) = (*language, messages(*language));
     let lesson = chapter.lesson(language);
-    let runs = || (1..).zip(deck.slides.chunk_by(|slide, next| Rc::ptr_eq(&slide.loaded, &next.loaded)));
+    let runs = || (1..).zip(deck.runs());
     html! {
         <article class="handout locklab light">
             <h2>{ &lesson.title }</h2>
@@ -47,11 +47,13 @@ pub fn Handout(HandoutProperties { language, chapter, deck }: &HandoutProperties
 /// Tells a run up to its question. A run without one gets its introduction, and room for a prediction.
 fn question(number: usize, slides: &[Slide], deck: &Deck, language: Language) -> Html {
     let text = |slide: &Slide| prose(slide.text.in_language(language));
+    let code = slides[0].listing.as_ref().map(|code| listing(code.in_language(language)));
     let Some(asked) = slides.iter().position(|slide| slide.kind == SlideKind::Question) else {
         return html! {
             <section>
                 <h3>{ format!("{number}. ") }{ slides[0].action.as_ref().map(|name| inline(name.in_language(language))) }</h3>
                 { for slides.iter().take_while(|slide| slide.position == Position::Start).map(text) }
+                { code }
                 <p class="prediction">{ messages(language).predict_run }</p>
             </section>
         };
@@ -59,6 +61,7 @@ fn question(number: usize, slides: &[Slide], deck: &Deck, language: Language) ->
     html! {
         <>
             { for slides[..asked].iter().map(text) }
+            { code }
             { picture(&slides[..=asked], "question-".to_owned(), language) }
             <section>
                 <div class="asked">{ format!("{number}.") }{ text(&slides[asked]) }</div>
@@ -77,7 +80,7 @@ fn answer(number: usize, slides: &[Slide], deck: &Deck, language: Language) -> H
         <section>
             <h3>
                 { format!("{number}. ") }
-                if number == 1 {
+                if slides.iter().any(|slide| slide.kind == SlideKind::Question) {
                     { for correct.map(|(letter, (text, _))| inline(&format!("({letter}) {}", text.in_language(language)))) }
                 } else {
                     { headline(&slides[end].loaded, language) }
@@ -89,29 +92,15 @@ fn answer(number: usize, slides: &[Slide], deck: &Deck, language: Language) -> H
     }
 }
 
-/// Draws the timeline of the last slide, with the events that any of them is about.
 fn picture(slides: &[Slide], prefix: String, language: Language) -> Option<Html> {
-    let slide = slides.last()?;
-    let scene = &slide.loaded.run().ok()?.scene;
-    let present = match slide.position {
-        Position::Start => return None,
-        Position::At(point) => Some(point),
-        Position::End => None,
-    };
+    let scene = &slides.last()?.loaded.run().ok()?.scene;
     let options = Options {
-        language,
         prefix,
-        present,
-        mentioned: slides.iter().flat_map(|slide| slide.focus.iter().copied()).collect(),
         width: WIDTH,
         axis: AxisMode::suited_to(scene),
         theme: Theme::Light,
-        style: StyleSheet::External,
-        hover: Hover::Page,
-        legend: Some(Symbols::default()),
-        detail: Detail::Simple,
-        spacing: Spacing::Compact,
-        ..Options::default()
+        focus: Vec::new(),
+        ..still_options(slides, language)?
     };
     Some(Html::from_html_unchecked(svg(scene, &options).into()))
 }

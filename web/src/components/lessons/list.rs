@@ -1,13 +1,13 @@
-//! The lesson list, below the ways into the tour, the game and a class.
+//! The lesson list, below the ways into the story, the game and a class.
 
 use locklab_core::i18n::Language;
 use yew::{Callback, Html, html};
 
-use crate::components::header::guide_url;
+use crate::components::header::{guide_url, story_url};
 use crate::components::prose::inline;
 use crate::components::run::open_file;
 use crate::messages::messages;
-use crate::state::{Action, COURSE};
+use crate::state::{Action, COURSE, STORY};
 
 pub fn list(language: Language, dispatch: &Callback<Action>) -> Html {
     let messages = messages(language);
@@ -15,9 +15,12 @@ pub fn list(language: Language, dispatch: &Callback<Action>) -> Html {
         <>
             <div class="entrances">
                 <section class="card">
-                    <h2>{ messages.tour }</h2>
-                    <p class="muted">{ messages.tour_intro }</p>
-                    <p class="buttons"><a class="primary" href="#tour">{ messages.start_tour }</a></p>
+                    <h2>{ messages.story }</h2>
+                    <p class="muted">{ messages.story_intro }</p>
+                    <p class="buttons">
+                        <a class="primary" href={story_url(language)}>{ messages.read_story }</a>
+                        <a href={format!("#lessons/{}", STORY[0].stem)}>{ messages.to_slides }</a>
+                    </p>
                 </section>
                 <section class="card">
                     <h2>{ messages.game }</h2>
@@ -36,7 +39,7 @@ pub fn list(language: Language, dispatch: &Callback<Action>) -> Html {
                 <p class="question">{ messages.course_intro }</p>
             </section>
             <ol class="course">
-                { for COURSE.iter().enumerate().map(|(number, chapter)| html! {
+                { for (1..).zip(COURSE.iter()).map(|(number, chapter)| html! {
                     <li>
                         <a class="card" href={format!("#lessons/{}", chapter.stem)}>
                             <span class="number" aria-hidden="true">{ number }</span>

@@ -8,21 +8,23 @@ mod notes;
 
 use std::sync::Arc;
 
+use locklab_core::i18n::Language;
+use locklab_core::teach::game::Level;
 use yew::{Callback, Html, html};
 
 use self::handout::Handout;
 use self::list::list;
 use self::notes::notes;
 use super::copy::CopyLink;
+use super::header::story_url;
 use super::machine_state::MachineState;
 use super::narrator::narrator;
 use super::picture_options::present_button;
 use super::playback::Playback;
 use super::run::slide_code;
-use super::tour;
 use crate::browser::files;
 use crate::messages::messages;
-use crate::state::{Action, Chapter, State, View};
+use crate::state::{Action, Chapter, STORY, State, View};
 
 pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     let language = state.language;
@@ -39,22 +41,23 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
 
 /// Renders the open lesson for a printer. It is hidden on the screen.
 pub fn handout(state: &State) -> Option<Html> {
-    let (chapter, deck) = state.lessons.chapter.clone().zip(state.lessons.deck.clone())?;
+    let (chapter, deck) = (state.lessons.chapter.clone()?, state.presentation.as_ref()?.deck.clone());
     let is_shown = state.view == View::Lessons && state.is_in_lesson();
     is_shown.then(|| html! { <Handout language={state.language} {chapter} {deck} /> })
 }
 
 /// Renders a lesson on one screen: the slide's text above the timeline and the state diagram.
 fn lesson(state: &State, chapter: &Arc<Chapter>, dispatch: &Callback<Action>) -> Html {
-    let (language, lessons) = (state.language, &state.lessons);
+    let language = state.language;
     let messages = messages(language);
     let saved = chapter.clone();
     let save = move |_| files::download(&saved.file_name, "text/markdown", &saved.markdown(language));
     html! {
         <main key="lesson" class="lesson">
             <div class="lesson-nav">
-                if lessons.is_tour {
-                    { tour::stops(state) }
+                if chapter.is_in_story() {
+                    { parts(chapter, language) }
+                    { counterpart_link(state) }
                 } else {
                     <a class="all-lessons" href="#lessons">{ messages.all_lessons }</a>
                 }
@@ -65,13 +68,12 @@ fn lesson(state: &State, chapter: &Arc<Chapter>, dispatch: &Callback<Action>) ->
             <div class="card lesson-text">
                 <div class="lesson-title">
                     <h2>{ &chapter.lesson(language).title }</h2>
-                    if lessons.is_tour {
-                        <a class="notes-link" href={format!("#lessons/{}", chapter.stem)}>{ messages.whole_lesson }</a>
-                    } else {
-                        <CopyLink {language} route={state.route()} />
-                        <button type="button" class="save-lesson" onclick={save}>{ messages.save_lesson }</button>
-                        <button type="button" onclick={|_| files::print()}>{ messages.print_handout }</button>
+                    if chapter.is_in_story() {
+                        <a class="to-article" href={format!("{}#{}", story_url(language), chapter.stem)}>{ messages.as_article }</a>
                     }
+                    <CopyLink {language} route={state.route()} />
+                    <button type="button" class="save-lesson" onclick={save}>{ messages.save_lesson }</button>
+                    <button type="button" onclick={|_| files::print()}>{ messages.print_handout }</button>
                     { present_button(state, dispatch) }
                     <a class="notes-link" href={format!("#lessons/{}/notes", chapter.stem)} target="_blank" rel="noopener">
                         { messages.teachers_notes }
@@ -89,4 +91,25 @@ fn lesson(state: &State, chapter: &Arc<Chapter>, dispatch: &Callback<Action>) ->
             </div>
         </main>
     }
+}
+
+/// Renders a link to each part of the story.
+fn parts(open: &Chapter, language: Language) -> Html {
+    html! {
+        <nav class="parts" aria-label={messages(language).contents}>
+            for part in STORY.iter() {
+                <a href={format!("#lessons/{}", part.stem)} aria-current={(part.stem == open.stem).then_some("step")}>
+                    { part.short_title(language) }
+                </a>
+            }
+        </nav>
+    }
+}
+
+/// Renders the link from a part's slides to its level, or back.
+pub fn counterpart_link(state: &State) -> Option<Html> {
+    let (name, messages) = (Level::find(state.open_stem()?)?.name, messages(state.language));
+    let (place, label) =
+        if state.view == View::Game { ("lessons", messages.to_slides) } else { ("game", messages.to_level) };
+    Some(html! { <a class="counterpart" href={format!("#{place}/{name}")}>{ label }</a> })
 }

@@ -1,4 +1,4 @@
-//! The front page: the ladder, and below it the table of locks and failure modes. The table is also a stop of the tour.
+//! The front page: the ladder, and below it the table of locks and failure modes.
 
 mod detail;
 mod row;
@@ -10,10 +10,8 @@ use yew::{Callback, Html, InputEvent, KeyboardEvent, classes, html};
 
 use self::row::{Row, cell_id};
 use super::notice::error_message;
-use super::picture_options::present_button;
 use super::prose::with_code;
 use super::showcase::{ShowcaseView, doors};
-use super::tour;
 use crate::browser;
 use crate::messages::messages;
 use crate::state::{Action, MatrixAction, State};
@@ -38,7 +36,6 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     let is_brief = !matrix.is_full;
     // `counter_note` says where fencing tokens come from. In the small table, the labels say that.
     let needs_counter_note = !is_brief && rows.iter().any(|row| row.fencing_counter().is_some());
-    let next_tour_stop = state.neighbor_route(true);
     let notes = matrix
         .trade_offs()
         .into_iter()
@@ -46,12 +43,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
         .chain([workload_note(Timing::default()), failover_note(Timing::default())]);
     html! {
         <main key="matrix" class={classes!("matrix", is_brief.then_some("is-brief"))}>
-            if let Some(next) = next_tour_stop {
-                <div class="lesson-nav">
-                    { tour::stops(state) }
-                    <a class="primary continue" href={format!("#{next}")}>{ messages.last_stop }</a>
-                </div>
-            } else if is_brief {
+            if is_brief {
                 <ShowcaseView {language} showcase={state.showcase} {dispatch} />
                 { doors(language) }
             }
@@ -70,9 +62,6 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                             placeholder={messages.filter_hint} oninput={filter} />
                     }
                     <span class="muted">{ messages.click_for_counts }</span>
-                    if state.lessons.is_tour {
-                        { present_button(state, dispatch) }
-                    }
                     if done < total {
                         <label class="matrix-progress">
                             <span class="muted label">{ progress.in_language(language) }</span>

@@ -11,8 +11,9 @@ use yew::{Html, Properties, classes, component, html, use_effect_with, use_node_
 use crate::browser;
 use crate::components::chip::{chip, lock_version};
 use crate::components::code_field::highlight_token;
+use crate::components::prose::listing;
 use crate::messages::messages;
-use crate::state::{CodeLine, Cursor, LoadedRun, ShownRun, State, TokenKind, executed_lines};
+use crate::state::{CodeLine, Cursor, LoadedRun, Presentation, ShownRun, State, TokenKind, executed_lines};
 
 /// The number of lines that fit under a lesson's state diagram, even if some of them wrap.
 const LINES_UNDER_DIAGRAM: usize = 6;
@@ -49,8 +50,12 @@ pub fn Code(properties: &CodeProperties) -> Html {
 }
 
 /// Renders the code of a slide: the application's steps above the lock, with the changes since the previous run.
+/// A lesson's own listing takes their place.
 pub fn slide_code(state: &State) -> Html {
     let State { language, loaded, cursor, .. } = state;
+    if let Some(code) = state.presentation.as_ref().and_then(Presentation::listing) {
+        return html! { <section class="slide-code">{ listing(code.in_language(*language)) }</section> };
+    }
     let (Ok(run), Some(excerpt)) = (loaded.run(), state.excerpt()) else { return Html::default() };
     let is_changed = excerpt.lines().any(|line| line.change != ChangeTag::Equal);
     // Before the first event the state diagram shows nothing new, so a long diff may take the diagram's space.

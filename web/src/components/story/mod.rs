@@ -1,0 +1,153 @@
+//! The story as an article, which needs no WebAssembly.
+//!
+//! A test renders it into `static/story.html` and its translation, from the same decks as the slides. Everything is
+//! visible in that file. `static/story.js` hides the answers and steps through the pictures, and printing gives a
+//! handout with the answers on its last page.
+
+mod figure;
+mod run;
+
+use locklab_core::i18n::{Language, Localize};
+use locklab_core::teach::game::Level;
+use locklab_core::teach::lesson::Story;
+use locklab_core::time::Time;
+use locklab_core::tr;
+use yew::{Html, Properties, component, html};
+
+use super::header::story_url;
+use super::prose::{inline, prose, prose_about};
+use crate::messages::messages;
+use crate::state::{Chapter, Deck, LoadedRun, Runner, STORY, story};
+
+const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; base-uri 'none'";
+
+/// Properties of [`StoryPage`].
+#[derive(PartialEq, Properties)]
+pub struct StoryProperties {
+    /// The language of the article.
+    pub language: Language,
+}
+
+/// Renders the article's whole `<html>` element.
+#[component]
+pub fn StoryPage(&StoryProperties { language }: &StoryProperties) -> Html {
+    let (story, messages, other) = (story(language), messages(language), language.other());
+    let decks: Vec<Deck> =
+        STORY.iter().map(|part| Deck::of_lesson(part, &mut Runner::default()).expect("the story is valid")).collect();
+    html! {
+        <html lang={language.tag()} class="locklab">
+            { head(&story) }
+            <body>
+                <header class="masthead">
+                    <a href={page_url("compare", language)}>{ "← Locklab" }</a>
+                    <a class="guides" href={story_url(other)} lang={other.tag()}>{ other.native_name() }</a>
+                </header>
+                <main class="article">
+                    { opening(&story, language) }
+                    { for STORY.iter().zip(&decks).map(|(chapter, deck)| part(chapter, deck, &decks, language)) }
+                    <p class="buttons onward">
+                        <a class="primary" href={page_url("design", language)}>{ messages.to_design }</a>
+                        <a href={page_url("compare", language)}>{ tr!("All versions side by side").localize(language) }</a>
+                        <a href={page_url("lessons", language)}>{ messages.course }</a>
+                    </p>
+                    { printed_answers(&decks, language) }
+                </main>
+            </body>
+        </html>
+    }
+}
+
+fn head(story: &Story) -> Html {
+    html! {
+        <head>
+            <meta charset="utf-8" />
+            <meta name="viewport" content="width=device-width, initial-scale=1" />
+            <meta http-equiv="Content-Security-Policy" content={POLICY} />
+            <title>{ format!("{} · Locklab", story.title) }</title>
+            <meta name="description" content={story.summary.clone()} />
+            <meta property="og:type" content="article" />
+            <meta property="og:title" content={story.title.clone()} />
+            <meta property="og:description" content={story.summary.clone()} />
+            <link rel="icon" href="./icon.svg" type="image/svg+xml" />
+            for name in ["drawing", "style", "course", "story"] {
+                <link rel="stylesheet" href={format!("./{name}.css")} />
+            }
+            <script src="./story.js" defer=true></script>
+        </head>
+    }
+}
+
+fn opening(story: &Story, language: Language) -> Html {
+    let messages = messages(language);
+    html! {
+        <div class="opening">
+            <h1>{ &story.title }</h1>
+            <p class="lead">{ &story.summary }</p>
+            { prose_about(&story.introduction, &["A", "B"]) }
+            <nav aria-label={messages.contents}>
+                for part in STORY.iter() {
+                    <a href={format!("#{}", part.stem)}>{ part.short_title(language) }</a>
+                }
+            </nav>
+            <p class="onward">
+                <button type="button" class="reveal-all">{ tr!("Show all answers").localize(language) }</button>
+                <button type="button" class="print-story">{ messages.print_handout }</button>
+                <a href={page_url(&format!("lessons/{}", STORY[0].stem), language)}>{ messages.to_slides }</a>
+            </p>
+        </div>
+    }
+}
+
+fn part(chapter: &Chapter, deck: &Deck, all: &[Deck], language: Language) -> Html {
+    let lesson = chapter.lesson(language);
+    html! {
+        <section id={chapter.stem.clone()}>
+            <h2>{ &lesson.title }</h2>
+            for (index, slides) in deck.runs().enumerate() {
+                { run::view(slides, &deck.answers, &figure::Placement {
+                    prefix: format!("{}-{index}", chapter.stem),
+                    until: axis_end(&slides[0].loaded, all),
+                    language,
+                }) }
+            }
+            if !lesson.key_points.is_empty() {
+                <div class="advice">{ prose(&lesson.key_points) }</div>
+            }
+            if let Some(level) = Level::find(&chapter.stem) {
+                <p class="onward">
+                    <a href={page_url(&format!("game/{}", level.name), language)}>{ messages(language).to_level }</a>
+                </p>
+            }
+        </section>
+    }
+}
+
+/// Readers compare the runs that have the same clients and faults, so those share an axis.
+fn axis_end(loaded: &LoadedRun, decks: &[Deck]) -> Time {
+    let others = decks.iter().flat_map(Deck::runs).map(|slides| &slides[0].loaded);
+    let alike = others.filter(|other| {
+        other.scenario.faults == loaded.scenario.faults && other.scenario.clients == loaded.scenario.clients
+    });
+    alike.filter_map(|other| Some(other.run().ok()?.scene.end)).max().expect("a run is like itself")
+}
+
+fn printed_answers(decks: &[Deck], language: Language) -> Html {
+    html! {
+        <section class="printed-answers">
+            <h2>{ messages(language).answers }</h2>
+            for (part, deck) in STORY.iter().zip(decks) {
+                <h3>
+                    { part.short_title(language) }{ " · " }
+                    for (answer, _) in deck.answers.iter().filter(|(_, is_correct)| *is_correct) {
+                        { inline(answer.in_language(language)) }
+                    }
+                </h3>
+                { prose(&part.lesson(language).reveal.conclusion) }
+            }
+        </section>
+    }
+}
+
+fn page_url(route: &str, language: Language) -> String {
+    format!("./?lang={}#{route}", language.tag())
+}

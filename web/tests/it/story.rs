@@ -1,0 +1,74 @@
+//! The story: its static article, and what its text says about its runs.
+
+use expect_test::{expect, expect_file};
+use locklab_core::i18n::Language;
+use locklab_core::teach::game::LEVELS;
+use locklab_web::{Deck, Runner, STORY, StoryPage, StoryProperties};
+
+use crate::{open, render, render_component};
+
+fn decks() -> impl Iterator<Item = (&'static str, Deck)> {
+    STORY.iter().map(|part| (part.stem.as_str(), Deck::of_lesson(part, &mut Runner::default()).expect(&part.stem)))
+}
+
+#[test]
+fn the_static_articles_are_up_to_date_and_lead_to_every_level_and_back() {
+    let files = [expect_file!["../../static/story.html"], expect_file!["../../static/story.zh.html"]];
+    for (language, file) in Language::ALL.into_iter().zip(files) {
+        let html = render_component::<StoryPage>(StoryProperties { language });
+        file.assert_eq(&format!("<!doctype html>\n{html}\n"));
+        assert!(LEVELS.iter().all(|level| html.contains(&format!("#game/{}\"", level.name))));
+    }
+    assert!(render(open("game/v4")).contains("./story.html#v4"));
+}
+
+/// Claims check only the runs in question. If one of these lines changes, read its part again.
+#[test]
+fn every_run_ends_as_the_text_says() {
+    let mut endings = String::new();
+    for (stem, deck) in decks() {
+        for slides in deck.runs() {
+            let run = slides[0].loaded.run().unwrap();
+            let totals = run.report.totals(&run.history.header).unwrap_or_default();
+            endings += format!("{stem}: {}. {}", run.headline.verdict().english(), totals.english()).trim_end();
+            endings.push('\n');
+        }
+    }
+    expect![[r#"
+        no-lock: Data corrupted. The stock went from 1 to 0, but 2 were sold.
+        v1: No violations. The stock went from 1 to 0, and 1 was sold.
+        v1: Lock stuck.
+        v2: Data intact, but B waited 7 s. The stock went from 1 to 0, and 1 was sold.
+        v2: Lock stuck.
+        v3: No violations, but B waited 8 s. The stock went from 1 to 0, and 1 was sold.
+        v3: Data corrupted. The stock went from 1 to 0, but 2 were sold.
+        v4: Data intact, but B waited 7 s. The stock went from 1 to 0, and 1 was sold.
+        v4: Data corrupted. The stock went from 1 to 0, but 2 were sold.
+        v5: No violations. The stock went from 1 to 0, and 1 was sold.
+        v5: Data corrupted. The stock went from 1 to 0, but 2 were sold.
+        failover: Data corrupted. The stock went from 1 to 0, but 2 were sold.
+        redlock: No violations. The stock went from 1 to 0, and 1 was sold.
+        redlock: Data corrupted. The stock went from 1 to 0, but 2 were sold.
+        fencing: Data intact. The stock went from 1 to 0, and 1 was sold.
+        fencing: Data corrupted. The stock went from 1 to 0, but 2 were sold.
+        conditional-update: No violations. The stock went from 1 to 0, and 1 was sold.
+        double-charge: Data corrupted. The stock went from 1 to 0, and 1 was sold.
+        double-charge: No violations. The stock went from 1 to 0, and 1 was sold.
+        how-to-choose: Work wasted.
+    "#]]
+    .assert_eq(&endings);
+}
+
+#[test]
+fn every_part_lists_only_redis_commands_that_its_lock_has() {
+    const COMMANDS: [&str; 7] = ["SETNX", "SET", "EXPIRE", "GET", "DEL", "EVAL", "INCR"];
+    for (stem, deck) in decks() {
+        let slide = &deck.slides[0];
+        let definition = format!("{:?}", slide.loaded.run().unwrap().history.header.definition);
+        let lines = slide.listing.as_ref().expect(stem).english().lines();
+        let about_lock = lines.filter(|line| !line.starts_with('-') && line.contains(" lock"));
+        for command in about_lock.flat_map(|line| line.split([' ', '+'])).filter(|word| COMMANDS.contains(word)) {
+            assert!(definition.contains(command), "{stem}: {command}");
+        }
+    }
+}
