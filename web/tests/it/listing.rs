@@ -23,8 +23,8 @@ fn displayed(route: &str) -> Vec<String> {
 fn a_lesson_shows_commands_instead_of_the_definition_language() {
     assert_eq!(displayed("lessons/v5")[..2], ["acquire:", "SET lock A-1 NX PX 10000"]);
     assert_eq!(displayed("lessons/fencing")[1], "EVAL @acquire 2 lock {lock}:fence A-1 10000");
-    // A crashes before it sends the last two.
-    let setnx_and_expire = ["acquire:", "SETNX lock A-1", "EXPIRE lock 10", "release:", "DEL lock"];
+    // Nobody sends the last two.
+    let setnx_and_expire = ["acquire:", "SETNX lock B-1", "EXPIRE lock 10", "release:", "DEL lock"];
     assert_eq!(displayed("lessons/v2/99"), setnx_and_expire);
     for route in COURSE.iter().flat_map(|chapter| [1, 99].map(|slide| format!("lessons/{}/{slide}", chapter.stem))) {
         let code = displayed(&route).join("\n");
