@@ -36,7 +36,7 @@ fn label_boxes(drawing: &str) -> Vec<(String, [i64; 4])> {
             let text = text.replace("&quot;", "\"").replace("&#39;", "'").replace("&lt;", "<").replace("&gt;", ">");
             let width = text_width(&text, 12);
             let (x, y) = (number(tag, "x"), number(tag, "y"));
-            let left = match (tag.contains("\"end\""), group.contains("axis")) {
+            let left = match (tag.contains("\"end\""), group.contains("axis") || tag.contains("\"middle\"")) {
                 (true, _) => x - width,
                 (_, true) => x - width / 2,
                 _ => x,
@@ -245,4 +245,18 @@ fn the_diagram_and_its_text_show_the_same_state() {
         let sentences = diagram.describe();
         assert!(sentences.iter().any(|sentence| sentence.english().contains(described)), "{name}: {sentences:?}");
     }
+}
+
+#[test]
+fn only_damage_is_red_and_the_rejection_that_prevents_it_stands_out() {
+    let options = Options { detail: Detail::Simple, style: StyleSheet::External, ..Options::default() };
+    let fenced = svg(&run("fencing/stale-token-rejected").1, &options);
+    assert!(fenced.contains("\"overlap\"") && fenced.contains("result-badge saved") && !fenced.contains("broken"));
+
+    let (_, scene) = run("resource/oversold");
+    let oversold = svg(&scene, &options);
+    assert!(oversold.contains(">2 sold of 1<") && !oversold.contains("saved"), "{oversold}");
+    // No color gives away the answer to a prediction.
+    let damage = scene.highlights.iter().find(|highlight| highlight.is_harmful).unwrap();
+    assert!(!svg(&scene, &Options { present: Some(damage.start(&scene)), ..options }).contains("broken"));
 }

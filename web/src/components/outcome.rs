@@ -52,18 +52,14 @@ pub fn sum(run: &ShownRun, language: Language) -> Html {
     }
 }
 
-/// Returns the symbol and the CSS color class of a headline. The page keeps red for wrong data.
+/// Returns the symbol and the CSS color class of a headline. Red is for damage or a stuck lock.
 pub fn verdict_style(ending: Ending) -> (&'static str, Option<&'static str>) {
     match ending {
-        Ending::Corrupted | Ending::HalfDone => ("✕", Some("verdict-error")),
-        Ending::RunsMissed
-        | Ending::Blocked
-        | Ending::LockFailed
-        | Ending::WorkWasted
-        | Ending::IntactByLuck
-        | Ending::GuardedInDoubt
-        | Ending::Guarded => ("!", Some("verdict-warning")),
-        Ending::Uncontended | Ending::Clean => ("✓", Some("verdict-ok")),
+        Ending::Corrupted | Ending::HalfDone | Ending::RunsMissed | Ending::Blocked => ("✕", Some("verdict-error")),
+        Ending::LockFailed | Ending::WorkWasted | Ending::IntactByLuck | Ending::GuardedInDoubt => {
+            ("!", Some("verdict-warning"))
+        }
+        Ending::Guarded | Ending::Uncontended | Ending::Clean => ("✓", Some("verdict-ok")),
         Ending::Undecided | Ending::InDoubt(_) => ("?", None),
         Ending::NotTested => ("–", None),
     }

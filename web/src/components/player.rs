@@ -19,7 +19,7 @@ pub fn player(state: &State, dispatch: &Callback<Action>) -> Html {
     // During a presentation, the slide's text replaces the step's description.
     let step = if state.presentation.is_none() { run.steps.get(cursor.step) } else { None };
     let description = step.map(|step| step.description.in_language(*language)).unwrap_or_default();
-    let violated = step.is_some_and(|step| step.is_violation).then_some("is-violated");
+    let violated = step.is_some_and(|step| step.is_harmful).then_some("is-violated");
     // `None` if the time axis is not drawn to scale.
     let linear_end = state.linear_end();
     // A presentation rounds the time if the axis is to scale or is labelled with round times.

@@ -55,10 +55,10 @@ fn fencing_rejects_the_stale_write() {
 }
 
 #[test]
-fn the_three_verdicts_have_distinct_headlines_and_colors() {
+fn a_verdict_has_the_color_of_what_happened_to_the_data() {
     for (scenario, lock, class, headline) in [
         ("expiry/gc-pause", "token-lua", "verdict-error", "Data corrupted"),
-        ("expiry/gc-pause", "fenced", "verdict-warning", "Data intact"),
+        ("expiry/gc-pause", "fenced", "verdict-ok", "Data intact"),
         ("basics/contended", "token-lua", "verdict-ok", "No violations"),
     ] {
         let html = render(with_run(scenario, lock));

@@ -2,7 +2,7 @@
 //!
 //! The timeline is a [`Scene`], in which bars are intervals such as critical sections, and exchanges are requests.
 
-use locklab_checker::{Manner, Property, Report, Violation, effect_name, work_name};
+use locklab_checker::{Harm, Manner, Property, Report, Target, Violation, effect_name, work_name};
 use locklab_explain::names;
 use locklab_history::time::{Rounded, Short, Time};
 use locklab_history::wire::ClientId;
@@ -15,7 +15,19 @@ use super::{BarKind, Element, ExchangeTarget, Highlight, LaneOwner, Point, Scene
 impl Highlight {
     /// Returns a highlight for each violation in `report`, in the same order.
     pub fn from_report(report: &Report, header: &Header) -> Vec<Highlight> {
-        report.violations.iter().map(|violation| highlight(violation, report, header)).collect()
+        (0..report.violations.len()).map(|index| highlight(index, report, header)).collect()
+    }
+
+    /// Returns whether the scene has a worse aspect of the same mishap, as overselling is of a lost update.
+    pub(crate) fn is_implied(&self, scene: &Scene) -> bool {
+        let is_worse = |other: Property| match self.property {
+            Property::NoOverrun => other == Property::MutualExclusion,
+            Property::NoStaleWrite => other.is_accounted(),
+            Property::NoLostUpdate => other.is_limit(),
+            Property::Progress => other == Property::NoDeadlock,
+            _ => false,
+        };
+        scene.highlights.iter().any(|other| is_worse(other.property))
     }
 
     /// Returns the point at which the highlight starts.
@@ -107,7 +119,8 @@ fn is_time_in_section(property: Property) -> bool {
     matches!(property, Property::MutualExclusion | Property::NoOverrun)
 }
 
-fn highlight(violation: &Violation, report: &Report, header: &Header) -> Highlight {
+fn highlight(index: usize, report: &Report, header: &Header) -> Highlight {
+    let violation = &report.violations[index];
     let name = violation.property.violation();
     // The exact duration for the description, and a rounded one for the label.
     let [duration, rounded] = match violation.duration() {
@@ -126,6 +139,10 @@ fn highlight(violation: &Violation, report: &Report, header: &Header) -> Highlig
     let detail = tr!("{summary}{duration}", summary, duration);
     Highlight {
         property: violation.property,
+        is_harmful: Harm::of_property(violation.property, Target::Call).is_some_and(|harm| harm != Harm::Waste)
+            || report.corrupting_properties.contains(&violation.property),
+        result: result(violation, &report.violations[..index], header),
+        cell: violation.cell,
         from: violation.from,
         until: violation.until,
         // Time in the critical section starts with an entry or a lease's end, which `anchor_to_events` finds later.
@@ -141,6 +158,16 @@ fn highlight(violation: &Violation, report: &Report, header: &Header) -> Highlig
         detail,
         summary,
     }
+}
+
+/// Counts the sales of an oversold stock, which stores 0 just as a correct one does. Names any other violation.
+fn result(violation: &Violation, earlier: &[Violation], header: &Header) -> Text {
+    let (Property::NoOversell, Some(cell)) = (violation.property, violation.cell) else {
+        return violation.property.violation();
+    };
+    let stock = header.resource_of(cell).initial.max(0).cast_unsigned();
+    let excess = earlier.iter().filter(|other| other.property == violation.property && other.cell == violation.cell);
+    tr!("{sold} sold of {stock}", sold = stock + excess.count() as u64 + 1, stock)
 }
 
 fn describe(violation: &Violation, report: &Report, header: &Header, clients: &[String]) -> Text {

@@ -12,6 +12,7 @@
 //! Rendering depends only on the history and its report, so simulated and live runs are drawn the same way.
 
 mod axis;
+mod badge;
 mod code;
 mod diagram;
 mod difference;

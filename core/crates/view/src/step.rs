@@ -19,6 +19,8 @@ pub struct PlaybackStep {
     pub description: Text,
     /// Whether the step reports a violation.
     pub is_violation: bool,
+    /// Whether that violation is [harmful](crate::Highlight::is_harmful).
+    pub is_harmful: bool,
 }
 
 /// Returns the scene's steps in order.
@@ -31,7 +33,8 @@ pub fn steps(scene: &Scene) -> Vec<PlaybackStep> {
             events += 1;
         }
         let element = scene.owners.get(row.at.event as usize).copied();
-        PlaybackStep { at: row.at, events, element, description: row.description, is_violation }
+        let is_harmful = row.highlight.is_some_and(|index| scene.highlights[index].is_harmful);
+        PlaybackStep { at: row.at, events, element, description: row.description, is_violation, is_harmful }
     };
     playback_rows(scene).into_iter().map(step).collect()
 }

@@ -246,6 +246,9 @@ pub fn gc_pause() -> History {
 pub fn gc_pause_highlights() -> Vec<Highlight> {
     vec![
         Highlight {
+            is_harmful: false,
+            result: Text::default(),
+            cell: None,
             effect: None,
             property: Property::MutualExclusion,
             from: Time(10_100_000),
@@ -262,6 +265,9 @@ pub fn gc_pause_highlights() -> Vec<Highlight> {
             summary: Text::default(),
         },
         Highlight {
+            is_harmful: false,
+            result: Text::default(),
+            cell: None,
             effect: None,
             property: Property::NoStaleWrite,
             from: Time(17_000_000),

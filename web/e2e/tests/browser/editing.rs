@@ -286,7 +286,7 @@ fn safe_data_is_distinguished_from_corrupted_data() -> anyhow::Result<()> {
         let summary = page.text_of("[data-compared=fenced] .data-summary").await?;
         assert!(summary.contains("late write was rejected"));
         page.choose("lock", "fenced").await?;
-        page.query(By::Css(".verdict.verdict-warning")).first().await?;
+        page.query(By::Css(".verdict.verdict-ok")).first().await?;
         page.ensure_clean_console().await
     })
 }

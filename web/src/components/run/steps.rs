@@ -82,7 +82,7 @@ fn item(run: &ShownRun, index: usize, step: &PlaybackStep, is_current: bool, pro
     html! {
         <li key={index} aria-setsize={run.steps.len().to_string()} aria-posinset={(index + 1).to_string()}>
             <button type="button" id={step_id(index)}
-                class={classes!("step", step.is_violation.then_some("is-violated"))}
+                class={classes!("step", step.is_harmful.then_some("is-violated"))}
                 aria-current={is_current.then_some("step")}
                 onclick={properties.dispatch.reform(move |_| Action::MoveCursor(Move::To(index)))}>
                 <span class="timestamp">{ step.at.time.localize(language) }</span>

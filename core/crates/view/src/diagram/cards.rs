@@ -78,13 +78,13 @@ impl Diagram<'_> {
 
     fn node_status(&self, id: NodeId, node: &NodeSnapshot) -> Row {
         if self.snapshot.is_down(id) {
-            return Row::Note(Tone::Violation, vec![tr!("down")]);
+            return Row::Note(Tone::Fault, vec![tr!("down")]);
         }
         if node.clock_offset != 0 {
             return clock_row(node.clock_offset);
         }
         if self.is_replaced_master(id) {
-            return Row::Note(Tone::Violation, vec![tr!("still a master"), tr!("old master")]);
+            return Row::Note(Tone::Fault, vec![tr!("still a master"), tr!("old master")]);
         }
         let has_replicas = self.header.has_role(NodeRole::Replica);
         let contents = |node: &NodeSnapshot| -> Vec<_> {
@@ -171,7 +171,7 @@ impl Diagram<'_> {
         // A missing lease means nothing in a run without a lock, or in one that could not track the holder.
         let expects_lease = self.header.guarantees.exclusion && self.header.untracked().is_none();
         let lease = match (is_in_section, has_lease) {
-            (true, false) if expects_lease => Row::Note(Tone::Violation, vec![tr!("no valid lease"), tr!("no lease")]),
+            (true, false) if expects_lease => Row::Note(Tone::Fault, vec![tr!("no valid lease"), tr!("no lease")]),
             _ if client.clock_offset != 0 => clock_row(client.clock_offset),
             (_, true) if client.belief == Belief::Waiting => {
                 Row::Note(Tone::Plain, vec![tr!("granted, not confirmed"), tr!("granted")])
@@ -199,10 +199,13 @@ impl Diagram<'_> {
     /// Returns one card for all resources, with a row for each cell.
     fn resource_card(&self) -> Card {
         let cells = &self.snapshot.cells;
-        let rows = self.header.cells().zip(cells).map(|((name, resource), cell)| {
+        let rows = self.header.cells().zip(cells).enumerate().map(|(index, ((name, resource), cell))| {
             let stored = cell.stored.as_ref();
             let value = stored.map_or_else(|| tr!("unreadable"), |stored| value(&stored.value));
             let value = if cells.len() > 1 { tr!("{name} = {value}", name, value) } else { value };
+            if let Some(detail) = self.damage_to(index) {
+                return Row::Note(Tone::Violation, vec![tr!("{value} · {detail}", value, detail), value]);
+            }
             // What the resource's guard compares a request with.
             let checked = match resource.guard.rejects() {
                 Rejects::StaleHolders => highest_token(cell),
@@ -218,6 +221,17 @@ impl Diagram<'_> {
         let name =
             if self.header.resources.len() > 1 { tr!("resources") } else { self.lane_name(LaneOwner::Resource(0)) };
         Card { machine: Machine::Resource, name, condition: "running", rows: fixed_rows(rows.collect(), cells.len()) }
+    }
+
+    /// Returns the latest damage that the cell with this index has suffered so far.
+    fn damage_to(&self, index: usize) -> Option<Text> {
+        let damage = self.scene.highlights.iter().rfind(|highlight| {
+            highlight.is_harmful
+                && highlight.cell.is_some_and(|cell| usize::from(cell.0) == index)
+                && !highlight.is_implied(self.scene)
+                && (highlight.evident_at(self.scene).event as usize) < self.snapshot.events
+        });
+        damage.map(|damage| damage.result.clone())
     }
 
     fn third_party_card(&self) -> Option<Card> {
@@ -245,7 +259,7 @@ fn fixed_rows(mut rows: Vec<Row>, capacity: usize) -> Vec<Row> {
 
 fn clock_row(offset: i64) -> Row {
     let offset = clock_offset(offset);
-    Row::Note(Tone::Violation, vec![tr!("clock {offset}", offset), offset])
+    Row::Note(Tone::Fault, vec![tr!("clock {offset}", offset), offset])
 }
 
 /// Rounds a TTL down to a precision that is readable while it counts down.

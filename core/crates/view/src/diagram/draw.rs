@@ -191,7 +191,7 @@ impl Painter {
         let class = match &link.kind {
             LinkKind::Connection => "link".to_owned(),
             LinkKind::Replication => "link active plain".to_owned(),
-            LinkKind::Partition => "link active dashed broken".to_owned(),
+            LinkKind::Partition => "link active dashed fault".to_owned(),
             LinkKind::Message { tone, progress: Progress::Arrived, .. } => format!("link active {}", tone_class(*tone)),
             LinkKind::Message { tone, .. } => format!("link active dashed {}", tone_class(*tone)),
         };

@@ -53,7 +53,7 @@ impl TextTone {
     }
 }
 
-/// The color of a headline. It speaks of the lock too, so a guarded run is a warning.
+/// The color of a headline. A guard that kept the data intact is a success.
 impl From<Ending> for TextTone {
     fn from(ending: Ending) -> TextTone {
         match ending {
@@ -65,9 +65,8 @@ impl From<Ending> for TextTone {
             | Ending::Undecided
             | Ending::NotTested
             | Ending::GuardedInDoubt
-            | Ending::InDoubt(_)
-            | Ending::Guarded => TextTone::Warning,
-            Ending::Uncontended | Ending::Clean => TextTone::Success,
+            | Ending::InDoubt(_) => TextTone::Warning,
+            Ending::Guarded | Ending::Uncontended | Ending::Clean => TextTone::Success,
         }
     }
 }

@@ -34,7 +34,7 @@ pub use replication::ReplicatedKey;
 use locklab_checker::Property;
 use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId, NodeId};
-use locklab_history::{Access, EffectId, LossReason, Outcome, Phase};
+use locklab_history::{Access, CellId, EffectId, LossReason, Outcome, Phase};
 use locklab_i18n::Text;
 use unicode_width::UnicodeWidthStr;
 
@@ -491,6 +491,12 @@ pub struct Fold {
 pub struct Highlight {
     /// The violated property.
     pub property: Property,
+    /// Whether it is damage, work left undone or a stuck lock. Nothing else is drawn in red.
+    pub is_harmful: bool,
+    /// What came of it, in very few words, such as "2 sold of 1".
+    pub result: Text,
+    /// The affected cell, if any.
+    pub cell: Option<CellId>,
     /// The start time.
     pub from: Time,
     /// The exclusive end time, or `from` for an instantaneous violation.

@@ -4,7 +4,6 @@
 //! lists the elements to omit, plainer labels, the faults to move to their machine's lane, and the entries into the
 //! critical section to draw as grant arrows. The elements in [`Focus`] are those that a lesson's slide is about.
 
-use locklab_checker::Property;
 use locklab_history::Phase;
 use locklab_i18n::Text;
 
@@ -35,14 +34,7 @@ impl Emphasis {
 impl Detail {
     /// Returns whether a violation is drawn. The simple level gives a mishap only the name of its worst aspect.
     pub(super) fn shows_violation(self, scene: &Scene, violation: &Highlight) -> bool {
-        let is_worse = |other: Property| match violation.property {
-            Property::NoOverrun => other == Property::MutualExclusion,
-            Property::NoStaleWrite => other.is_accounted(),
-            Property::NoLostUpdate => other.is_limit(),
-            Property::Progress => other == Property::NoDeadlock,
-            _ => false,
-        };
-        self == Detail::Full || !scene.highlights.iter().any(|other| is_worse(other.property))
+        self == Detail::Full || !violation.is_implied(scene)
     }
 
     /// Returns whether a lane has anything to show.

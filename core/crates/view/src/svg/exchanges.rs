@@ -12,7 +12,7 @@ use super::Renderer;
 use super::ambiguity::Anchor;
 use super::geometry::Rect;
 use super::labels::Priority;
-use super::legend::Symbol;
+use super::shapes::{self, ResultShape};
 use crate::{Element, Exchange, ExchangeTarget, LaneId, Point};
 
 /// The distance in pixels from a server to a lost-message marker. Keeps the marker off other clients' lanes.
@@ -102,7 +102,8 @@ impl Renderer<'_> {
         let class = format!("exchange {}{unchanged}", self.lane_class(exchange.client));
         self.show_from(visible_from(exchange));
         self.group(element, &class, exchange.sent, exchange.last());
-        match (exchange.executed, result_symbol(exchange)) {
+        let symbol = if self.scene.is_rescue(exchange) { Some(ResultShape::Rescue) } else { result_symbol(exchange) };
+        match (exchange.executed, symbol) {
             (None, _) if exchange.fan.is_some() => self.lost_request(sent, start, server.middle),
             (None, _) => self.lost_request(sent, start, end - LOST_MARKER_OFFSET),
             // Playback has passed the sending of the request, but not its arrival.
@@ -173,18 +174,18 @@ impl Renderer<'_> {
     }
 
     /// Draws a resource request and its result. Dense timelines omit the line.
-    fn resource_request(&mut self, symbol: Symbol, from: (i64, i64), to: (i64, i64)) {
+    fn resource_request(&mut self, symbol: ResultShape, from: (i64, i64), to: (i64, i64)) {
         if !self.dense {
             self.obstacles.add_faint_line((from, to));
             self.halo(to.0, to.1);
             let tip = (to.0, to.1 - MARKER_RADIUS);
             self.segment("access", from, tip);
-            if symbol != Symbol::Read {
+            if symbol != ResultShape::Read {
                 self.head(from, tip);
             }
         }
         self.obstacles.add(Rect::around(to.0, to.1, 8));
-        self.effect_marker(symbol, to.0, to.1);
+        shapes::result(&mut self.out, symbol, to.0, to.1);
     }
 
     /// Labels one client's commands where they leave it, or its resource requests where they arrive.
@@ -286,8 +287,8 @@ fn visible_from(exchange: &Exchange) -> Point {
 
 fn label_priority(exchange: &Exchange) -> Priority {
     match result_symbol(exchange) {
-        Some(Symbol::Rejection) => Priority::Highest,
-        Some(Symbol::Write) => Priority::High,
+        Some(ResultShape::Rejection) => Priority::Highest,
+        Some(ResultShape::Write) => Priority::High,
         None if !exchange.is_command() => Priority::High,
         None if exchange.changed_key || exchange.fan.is_some() => Priority::High,
         _ => Priority::Normal,
@@ -295,12 +296,12 @@ fn label_priority(exchange: &Exchange) -> Priority {
 }
 
 /// Returns the symbol for the result of a resource request, or `None` if it neither reads nor writes.
-fn result_symbol(exchange: &Exchange) -> Option<Symbol> {
+fn result_symbol(exchange: &Exchange) -> Option<ResultShape> {
     match exchange.target {
-        _ if exchange.is_rejected() => Some(Symbol::Rejection),
+        _ if exchange.is_rejected() => Some(ResultShape::Rejection),
         ExchangeTarget::Service(_) | ExchangeTarget::Deduplicated | ExchangeTarget::Transaction => None,
-        ExchangeTarget::Read => Some(Symbol::Read),
-        ExchangeTarget::Write(_) => Some(Symbol::Write),
+        ExchangeTarget::Read => Some(ResultShape::Read),
+        ExchangeTarget::Write(_) => Some(ResultShape::Write),
     }
 }
 

@@ -5,7 +5,7 @@ use locklab_i18n::{Localize, tr};
 
 use super::geometry::{BOLD_FONT_SIZE, LABEL_FONT_SIZE, fit_text, text_width};
 use super::layout::NAME_GAP;
-use super::{Renderer, STYLE, StyleSheet, tone_class};
+use super::{Renderer, STYLE, StyleSheet, shapes, tone_class};
 use crate::{AxisMode, LaneOwner, Prominence, Tone};
 
 impl Renderer<'_> {
@@ -40,17 +40,7 @@ impl Renderer<'_> {
             self.out.raw("</style>\n");
         }
         self.out.open("defs", &[]);
-        let hatch = format!("{prefix}hatch");
-        let pattern = [
-            ("id", &hatch as &dyn std::fmt::Display),
-            ("width", &7),
-            ("height", &7),
-            ("patternUnits", &"userSpaceOnUse"),
-        ];
-        self.out.open("pattern", &pattern);
-        self.out.leaf("rect", &[("class", &"hatch-background"), ("width", &7), ("height", &7)]);
-        self.out.leaf("path", &[("class", &"hatch"), ("d", &"M-1,8 L8,-1 M-1,1 L1,-1 M6,8 L8,6")]);
-        self.out.close();
+        shapes::hatch_pattern(&mut self.out, prefix);
         self.clip_path(height);
         self.out.close();
         self.out.leaf("rect", &[("class", &"paper"), ("width", &width), ("height", &height)]);

@@ -53,13 +53,14 @@ impl Renderer<'_> {
             .copied()
             .collect();
         let id = format!("{}highlight-{index}", self.options.prefix);
+        let tone = if highlight.is_harmful { "broken" } else { "plain" };
         let (at, x) = (highlight.from.0, from - self.layout.left);
         let (from, until) = self.clamp_to_rendered(from, until);
         self.out.open(
             "g",
             &[
                 ("id", &id),
-                ("class", &format!("element highlight broken{}", self.emphasis.class())),
+                ("class", &format!("element highlight {tone}{}", self.emphasis.class())),
                 ("data-x", &x),
                 ("data-at", &at),
                 ("data-first", &start.event),

@@ -9,6 +9,8 @@ use crate::{Axis, LaneId, LaneOwner, MarkKind, Prominence, Scene};
 pub(super) const LABEL_HEIGHT: i64 = 14;
 /// The distance between two rows of labels.
 pub(super) const ROW_HEIGHT: i64 = 15;
+/// The height of the row for a store's badges.
+pub(super) const BADGE_HEIGHT: i64 = 20;
 /// The distance from the end of a lane's name to the plot.
 pub(super) const NAME_GAP: i64 = 12;
 
@@ -104,6 +106,7 @@ pub(super) fn layout(scene: &Scene, options: &Options, axis: &Axis) -> Layout {
     let shown: Vec<LaneId> = (0..scene.lanes.len() as u16).map(LaneId).filter(is_shown).collect();
     let mut y = captions_top + caption_rows * captions::ROW_HEIGHT + 2;
     let (mut lanes, mut requests) = (Vec::new(), None);
+    let badges = scene.badges();
     for lane in &shown {
         let is_compact = options.spacing == Spacing::Compact;
         let is_first_server = requests.is_none() && matches!(owner(*lane), LaneOwner::Lock(_) | LaneOwner::Node(_));
@@ -111,7 +114,12 @@ pub(super) fn layout(scene: &Scene, options: &Options, axis: &Axis) -> Layout {
             requests = Some(y - LANE_GAP);
             y += ROW_HEIGHT - LANE_GAP;
         }
-        let bounds = lane_bounds(scene, *lane, y, options.spacing, shown.len() <= MAX_ROOMY_LANES);
+        let has_few_lanes = shown.len() <= MAX_ROOMY_LANES;
+        let mut bounds = lane_bounds(scene, *lane, y, options.spacing, has_few_lanes);
+        // Where height is scarce, a badge shares the row of the labels.
+        if (has_few_lanes || !is_compact) && badges.iter().any(|badge| badge.store == *lane) {
+            bounds.bottom += BADGE_HEIGHT;
+        }
         y = bounds.bottom + if is_compact { BAR_GAP } else { LANE_GAP };
         lanes.push(bounds);
     }

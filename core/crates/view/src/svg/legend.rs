@@ -4,6 +4,7 @@ use locklab_i18n::{Text, tr};
 
 use super::geometry::{LABEL_FONT_SIZE, text_width};
 use super::layout::ROW_HEIGHT;
+use super::shapes::{self, ResultShape};
 use super::{Renderer, cross};
 use crate::{AxisMode, BarKind, ExchangeTarget, Point, Scene};
 
@@ -32,13 +33,9 @@ impl Symbols {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Symbol {
+enum Symbol {
     Bar(BarKind),
-    Read,
-    /// An accepted write.
-    Write,
-    /// A rejected resource request.
-    Rejection,
+    Result(ResultShape),
     /// A lost message.
     Lost,
     Violation,
@@ -47,7 +44,7 @@ pub(super) enum Symbol {
 }
 
 /// All symbols, in legend order. `Symbols::STRETCHED` relies on its being the last.
-const SYMBOLS: [Symbol; 14] = [
+const SYMBOLS: [Symbol; 16] = [
     Symbol::Bar(BarKind::Section),
     Symbol::Bar(BarKind::Lease),
     Symbol::Bar(BarKind::Record),
@@ -56,9 +53,11 @@ const SYMBOLS: [Symbol; 14] = [
     Symbol::Bar(BarKind::Down),
     Symbol::Bar(BarKind::Crashed),
     Symbol::Bar(BarKind::ClockOffset),
-    Symbol::Read,
-    Symbol::Write,
-    Symbol::Rejection,
+    Symbol::Result(ResultShape::Read),
+    Symbol::Result(ResultShape::Write),
+    Symbol::Result(ResultShape::Rejection),
+    Symbol::Result(ResultShape::Rescue),
+    Symbol::Result(ResultShape::Damage),
     Symbol::Lost,
     Symbol::Violation,
     Symbol::Stretched,
@@ -72,9 +71,16 @@ fn is_used(symbol: Symbol, scene: &Scene, has_happened: impl Fn(Point) -> bool) 
         Symbol::Bar(kind) => {
             bars.any(|bar| bar.kind == kind && (bar.from.time < bar.until.time || kind == BarKind::Section))
         }
-        Symbol::Read => exchanges.any(|exchange| exchange.target == ExchangeTarget::Read),
-        Symbol::Write => exchanges.any(|exchange| exchange.target == ExchangeTarget::Write(Some(true))),
-        Symbol::Rejection => exchanges.any(|exchange| exchange.target == ExchangeTarget::Write(Some(false))),
+        Symbol::Result(ResultShape::Read) => exchanges.any(|exchange| exchange.target == ExchangeTarget::Read),
+        Symbol::Result(ResultShape::Write) => {
+            exchanges.any(|exchange| exchange.target == ExchangeTarget::Write(Some(true)))
+        }
+        Symbol::Result(ResultShape::Rejection) => exchanges
+            .any(|exchange| exchange.target == ExchangeTarget::Write(Some(false)) && !scene.is_rescue(exchange)),
+        Symbol::Result(ResultShape::Rescue) => exchanges.any(|exchange| scene.is_rescue(exchange)),
+        Symbol::Result(ResultShape::Damage) => {
+            scene.badges().iter().any(|badge| badge.is_damage && has_happened(badge.at))
+        }
         Symbol::Lost => {
             exchanges.any(|exchange| exchange.is_lost() && has_happened(exchange.last()))
                 || scene.replications.iter().any(|replication| replication.is_lost && has_happened(replication.until))
@@ -96,9 +102,10 @@ fn legend_label(symbol: Symbol) -> Text {
         Symbol::Bar(BarKind::ClockOffset) => tr!("clock offset"),
         // These bars have their own labels.
         Symbol::Bar(BarKind::Work | BarKind::Slow | BarKind::Partition) => Text::default(),
-        Symbol::Read => tr!("read"),
-        Symbol::Write => tr!("write"),
-        Symbol::Rejection => tr!("legend" => "rejected"),
+        Symbol::Result(ResultShape::Read) => tr!("read"),
+        Symbol::Result(ResultShape::Write) => tr!("write"),
+        Symbol::Result(ResultShape::Rejection | ResultShape::Rescue) => tr!("legend" => "rejected"),
+        Symbol::Result(ResultShape::Damage) => tr!("legend" => "damage"),
         Symbol::Lost => tr!("lost message"),
         Symbol::Violation => tr!("violation"),
         Symbol::Stretched => tr!("time is not to scale"),
@@ -158,8 +165,8 @@ impl Renderer<'_> {
         let middle = y + 7;
         let (kind, is_highlight) = match symbol {
             Symbol::Bar(kind) => (super::bars::class(kind), false),
-            Symbol::Read | Symbol::Write | Symbol::Rejection | Symbol::Lost | Symbol::Stretched => ("exchange", false),
-            Symbol::Violation => ("highlight", true),
+            Symbol::Result(_) | Symbol::Lost | Symbol::Stretched => ("exchange", false),
+            Symbol::Violation => ("highlight plain", true),
         };
         let class = if is_highlight { kind.to_owned() } else { format!("element {kind} plain") };
         self.out.open("g", &[("class", &class)]);
@@ -175,7 +182,7 @@ impl Renderer<'_> {
                 let is_hatched = matches!(kind, BarKind::Paused | BarKind::Down);
                 self.out.leaf("rect", if is_hatched { &bar } else { &bar[..5] });
             }
-            Symbol::Write | Symbol::Read | Symbol::Rejection => self.effect_marker(symbol, x + 11, middle),
+            Symbol::Result(shape) => shapes::result(&mut self.out, shape, x + 11, middle),
             Symbol::Stretched => self.out.leaf("path", &[("d", &format!("M{x},{middle} h6 l3,-6 l4,12 l3,-6 h6"))]),
             Symbol::Lost => self.lost_marker(x + 11, middle),
             Symbol::Violation => {
@@ -189,14 +196,5 @@ impl Renderer<'_> {
     /// Draws a lost-message marker centered on `(x, y)`.
     pub(super) fn lost_marker(&mut self, x: i64, y: i64) {
         self.out.leaf("path", &[("class", &"lost"), ("d", &cross(x, y, 8))]);
-    }
-
-    /// Draws the result of a resource request centered on `(x, y)`.
-    pub(super) fn effect_marker(&mut self, symbol: Symbol, x: i64, y: i64) {
-        match symbol {
-            Symbol::Read => self.out.leaf("circle", &[("class", &"read"), ("cx", &x), ("cy", &y), ("r", &5)]),
-            Symbol::Rejection => self.out.leaf("path", &[("class", &"rejection"), ("d", &cross(x, y, 10))]),
-            _ => self.out.leaf("circle", &[("class", &"write"), ("cx", &x), ("cy", &y), ("r", &6)]),
-        }
     }
 }

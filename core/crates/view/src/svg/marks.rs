@@ -12,7 +12,7 @@ use super::emphasis::Emphasis;
 use super::geometry::Rect;
 use super::labels::Priority;
 use super::layout::LaneBounds;
-use super::{Renderer, Spacing, cross, tone_class};
+use super::{Renderer, Spacing, shapes, tone_class};
 use crate::{BarKind, Element, LaneId, Mark, MarkKind, Prominence};
 
 impl Renderer<'_> {
@@ -99,7 +99,7 @@ impl Renderer<'_> {
         if !matches!(mark.kind, MarkKind::Entered | MarkKind::Left | MarkKind::Note) {
             self.halo(x, y);
         }
-        self.marker(mark.kind, x, y, top - 1, top + bounds.bar_height + 1);
+        shapes::mark(&mut self.out, mark.kind, x, y, top - 1, top + bounds.bar_height + 1);
         self.out.close();
         // Entries and exits need no label, because the bar of the critical section shows them.
         if matches!(mark.kind, MarkKind::Entered | MarkKind::Left) {
@@ -177,26 +177,6 @@ impl Renderer<'_> {
         let positions = faults.map(|(_, mark)| self.x(mark.at));
         let previous = positions.clone().filter(|other| *other < x).max();
         Anchor { previous, x, next: positions.filter(|other| *other > x).min() }
-    }
-
-    fn marker(&mut self, kind: MarkKind, x: i64, y: i64, top: i64, bottom: i64) {
-        let mut path = |class: &str, d: String| self.out.leaf("path", &[("class", &class), ("d", &d)]);
-        match kind {
-            MarkKind::Note | MarkKind::End => self.out.leaf("circle", &[("cx", &x), ("cy", &y), ("r", &3)]),
-            MarkKind::Entered => path("", format!("M{x},{} l-5,-7 h10 Z", top + 1)),
-            MarkKind::Left => path("", format!("M{x},{} l-5,7 h10 Z", top - 6)),
-            MarkKind::Failed(_) => path("line", cross(x, y, 8)),
-            MarkKind::Renewed => path("line", format!("M{},{} l3,4 l6,-8", x - 4, y + 1)),
-            MarkKind::Expired => path("line", format!("M{x},{top} V{bottom}")),
-            MarkKind::Removed => path("line", format!("M{x},{top} V{bottom} {}", cross(x, y, 8))),
-            MarkKind::Lost => path("line", format!("M{x},{top} l-3,6 l6,6 l-6,6 l3,6")),
-            MarkKind::Fault => path("", format!("M{},{} l-6,8 h4 l-3,8 l9,-10 h-5 l4,-6 Z", x + 2, y - 8)),
-            MarkKind::Recovery => self.out.leaf("circle", &[("cx", &x), ("cy", &y), ("r", &4)]),
-            MarkKind::ClockFault => {
-                path("line", format!("M{x},{} m-6,0 a6,6 0 1,0 12,0 a6,6 0 1,0 -12,0 M{x},{} v-4 M{x},{y} h3", y, y))
-            }
-            MarkKind::Promoted => path("", format!("M{},{} l4,-6 l3,5 l3,-5 l4,6 v4 h-14 Z", x - 7, y + 2)),
-        }
     }
 
     /// Draws each fold as a dotted line with a repeat count.

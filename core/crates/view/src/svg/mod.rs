@@ -2,8 +2,9 @@
 //!
 //! # Styling
 //!
-//! Each client has a color, violations are red and faults are gray. Shapes carry the same information: solid for a
-//! critical section, outlined for a lease, hatched for a pause, and a cross for a rejection or lost message.
+//! Each client has a color. Red is only for damage or a stuck lock, and green for a request that the store was right to
+//! turn away. Faults and other violations, such as two holders, are gray. Shapes carry the same information: solid for
+//! a critical section, outlined for a lease, hatched for a pause, and a cross for a rejection or lost message.
 //!
 //! Colors are CSS custom properties on the root class `locklab`. They follow `prefers-color-scheme` unless the `light`
 //! or `dark` class is set. There are no `style` attributes, so a page with a strict content security policy can serve
@@ -21,6 +22,7 @@
 //! - With a [`Zoom`], content that scrolls is in groups of class `moving`, clipped to the plot.
 
 mod ambiguity;
+mod badges;
 mod bars;
 mod captions;
 mod differences;
@@ -35,6 +37,7 @@ mod legend;
 mod marks;
 mod present;
 mod replications;
+pub(crate) mod shapes;
 #[cfg(test)]
 mod tests;
 mod zoom;
@@ -288,6 +291,7 @@ impl Renderer<'_> {
         }
         self.replications();
         self.marks();
+        self.badges();
         self.first_difference();
         self.close_plot();
         self.lane_names();
