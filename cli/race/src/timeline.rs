@@ -421,6 +421,7 @@ fn empty_scene(title: &Text, services: &[ProxiedService]) -> Scene {
         outline: locklab_core::view::Outline::default(),
         has_round_times: false,
         is_about_order: true,
+        shared_axis: None,
     }
 }
 

@@ -260,3 +260,16 @@ fn only_damage_is_red_and_the_rejection_that_prevents_it_stands_out() {
     let damage = scene.highlights.iter().find(|highlight| highlight.is_harmful).unwrap();
     assert!(!svg(&scene, &Options { present: Some(damage.start(&scene)), ..options }).contains("broken"));
 }
+
+#[test]
+fn compared_runs_have_each_time_at_the_same_place() {
+    let mut scenes = ["expiry/gc-pause", "failover/before-replication"].map(|name| run(name).1);
+    Scene::share_axis(&mut scenes);
+    for axis in [AxisMode::Linear, AxisMode::Adaptive] {
+        let [first, second] = scenes.each_ref().map(|scene| axis_of(scene, &Options { axis, ..Options::default() }));
+        assert_eq!((first.end(), first.width()), (second.end(), second.width()));
+        for bar in scenes.iter().flat_map(|scene| &scene.bars) {
+            assert_eq!(first.start_of_time(bar.from.time), second.start_of_time(bar.from.time), "{axis:?}");
+        }
+    }
+}

@@ -490,14 +490,14 @@ impl State {
 
     /// Returns the end time of the longest run in the comparison, or `None` if there is only one run.
     pub fn common_end(&self) -> Option<Time> {
-        let ends = self.compared.iter().filter_map(|other| Some(other.run().ok()?.scene.end));
-        let primary_end = self.loaded.run().ok()?.scene.end;
+        let ends = self.compared.iter().filter_map(|other| Some(other.run().ok()?.scene.axis_end()));
+        let primary_end = self.loaded.run().ok()?.scene.axis_end();
         ends.max().map(|end| end.max(primary_end))
     }
 
     /// Returns the end of the time axis if it is drawn to scale.
     pub fn linear_end(&self) -> Option<Time> {
-        let end = self.loaded.run().ok()?.scene.end;
+        let end = self.loaded.run().ok()?.scene.axis_end();
         self.common_end().or((self.axis == AxisMode::Linear).then_some(end))
     }
 

@@ -7,13 +7,13 @@
 //! An axis is made for a [`Scene`]: a timeline of bars (intervals), marks (instants), exchanges (a request with its
 //! reply) and folds (repetitions that are drawn as one).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use locklab_checker::Property;
 use locklab_history::time::Time;
 
-use super::{BarKind, Element, MarkKind, Point, Prominence, Scene};
+use super::{BarKind, Element, MarkKind, Point, Prominence, Scene, SharedAxis};
 
 /// The scale of the time axis.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -45,8 +45,35 @@ impl AxisMode {
             let length = bar.until.time.since(bar.from.time).0;
             bar.kind == BarKind::Section && overlap_starts.contains(&bar.from.time) && length < resolution
         });
-        let is_crowded = faults.any(|fault| hides_lease_change(fault.at.time));
+        let is_crowded = faults.any(|fault| hides_lease_change(fault.at.time))
+            || scene.shared_axis.as_ref().is_some_and(|shared| shared.is_crowded);
         if has_sliver || is_crowded { AxisMode::Adaptive } else { AxisMode::Linear }
+    }
+}
+
+impl Scene {
+    /// Gives runs that will be compared one axis. In pictures of the same width and [`AxisMode`], each time is then at
+    /// the same place, and [`AxisMode::suited_to`] gives the same answer for all of them.
+    pub fn share_axis<'s>(scenes: impl IntoIterator<Item = &'s mut Scene>) {
+        let scenes: Vec<&mut Scene> = scenes.into_iter().collect();
+        let mut shared = SharedAxis::default();
+        for scene in &scenes {
+            shared.end = shared.end.max(scene.axis_end());
+            shared.is_crowded |= AxisMode::suited_to(scene) == AxisMode::Adaptive;
+            shared.lane_names.extend(scene.lanes.iter().map(|lane| lane.name.clone()));
+            for (at, room) in instants(scene, &knot_events(scene)) {
+                let widest = shared.instants.entry(at).or_default();
+                *widest = room.max(*widest);
+            }
+        }
+        for scene in scenes {
+            scene.shared_axis = Some(shared.clone());
+        }
+    }
+
+    /// Returns the end of an axis that is to scale.
+    pub fn axis_end(&self) -> Time {
+        self.shared_axis.as_ref().map_or(self.end, |shared| shared.end)
     }
 }
 
@@ -74,7 +101,7 @@ impl Axis {
     pub fn new(scene: &Scene, mode: AxisMode, width: u32) -> Axis {
         match mode {
             AxisMode::Adaptive => Axis::adaptive(scene, width),
-            AxisMode::Linear => Axis::linear(scene, scene.end, width),
+            AxisMode::Linear => Axis::linear(scene, scene.axis_end(), width),
         }
     }
 
@@ -93,21 +120,28 @@ impl Axis {
     fn adaptive(scene: &Scene, width: u32) -> Axis {
         let events = scene.times.len() as u32;
         let mut knots = vec![Knot { event: 0, at: Time::START, x: 0 }];
-        let mut unscaled_x = 0;
-        let mut spacing = 0;
-        for (event, next_spacing) in knot_events(scene) {
-            let last = knots[knots.len() - 1];
-            let at = scene.times[event as usize];
-            unscaled_x += spacing + gap_width(at.since(last.at).micros());
-            spacing = next_spacing;
-            match event {
-                0 => knots[0] = Knot { event, at, x: unscaled_x },
-                _ => knots.push(Knot { event, at, x: unscaled_x }),
+        let own = knot_events(scene);
+        let instants =
+            scene.shared_axis.as_ref().map_or_else(|| instants(scene, &own), |shared| shared.instants.clone());
+        let mut own = own.into_iter().peekable();
+        let (mut right, mut end) = (0, Time::START);
+        for (at, room) in instants {
+            let mut x = right + gap_width(at.since(end).micros());
+            (right, end) = (x + room, at);
+            // An instant at which only another run has events needs its place too.
+            if own.peek().is_none_or(|(event, _)| scene.times[*event as usize] > at) {
+                knots.push(Knot { event: scene.times.partition_point(|time| *time < at) as u32, at, x });
+            }
+            while let Some((event, spacing)) = own.next_if(|(event, _)| scene.times[*event as usize] <= at) {
+                if event == 0 && knots.len() == 1 {
+                    knots.clear();
+                }
+                knots.push(Knot { event, at, x });
+                x += spacing;
             }
         }
-        let last = knots[knots.len() - 1];
-        let unscaled_width = (unscaled_x + spacing + gap_width(scene.end.since(last.at).micros())).max(1);
-        knots.push(Knot { event: events, at: scene.end, x: unscaled_width });
+        let unscaled_width = right.max(1);
+        knots.push(Knot { event: events, at: end, x: unscaled_width });
         let times = scene.times.as_slice().into();
         Axis { knots: knots.into(), times, unscaled_width, width: i64::from(width.max(1)) }
     }
@@ -209,6 +243,15 @@ impl Axis {
         let offset = at.0.saturating_sub(before.at.0).min(span);
         from + (i128::from(to - from) * i128::from(offset) / i128::from(span)) as i64
     }
+}
+
+/// Returns the unscaled room that each instant needs for its [`knot_events`]. The last is the end of the run.
+fn instants(scene: &Scene, knot_events: &[(u32, i64)]) -> BTreeMap<Time, i64> {
+    let mut instants = BTreeMap::from([(scene.end, 0)]);
+    for (event, spacing) in knot_events {
+        *instants.entry(scene.times[*event as usize]).or_default() += spacing;
+    }
+    instants
 }
 
 /// Returns the unscaled width of a gap between events, which is logarithmic in its duration.

@@ -70,6 +70,7 @@ impl<'h> Builder<'h> {
             outline: Outline::default(),
             has_round_times: false,
             is_about_order: false,
+            shared_axis: None,
         };
         Builder {
             history,

@@ -31,6 +31,8 @@ pub(super) use messages::{loss, step_text, value, verb};
 pub use outline::Outline;
 pub use replication::ReplicatedKey;
 
+use std::collections::BTreeMap;
+
 use locklab_checker::Property;
 use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId, NodeId};
@@ -75,6 +77,21 @@ pub struct Scene {
     pub has_round_times: bool,
     /// Whether the order of the events matters more than their times, so that a report spaces them evenly.
     pub is_about_order: bool,
+    /// What its axis has in common with those of other runs; see [`Scene::share_axis`].
+    pub shared_axis: Option<SharedAxis>,
+}
+
+/// What several runs need of one axis, so that each time is at the same place in all their pictures.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SharedAxis {
+    /// The end of an axis that is to scale.
+    pub(crate) end: Time,
+    /// The room for the events of each instant, on an axis that is not to scale.
+    pub(crate) instants: BTreeMap<Time, i64>,
+    /// Whether an axis that is to scale would hide something in any run.
+    pub(crate) is_crowded: bool,
+    /// The names of all lanes. The plot begins after the longest.
+    pub(crate) lane_names: Vec<Text>,
 }
 
 impl Scene {

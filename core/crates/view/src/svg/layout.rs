@@ -90,7 +90,9 @@ pub(super) struct Layout {
 
 /// Returns the plot's left edge and width.
 pub(super) fn plot(scene: &Scene, options: &Options) -> (i64, i64) {
-    let names = scene.lanes.iter().map(|lane| text_width(lane.name.in_language(options.language), BOLD_FONT_SIZE));
+    let shared = scene.shared_axis.iter().flat_map(|shared| &shared.lane_names);
+    let names = scene.lanes.iter().map(|lane| &lane.name).chain(shared);
+    let names = names.map(|name| text_width(name.in_language(options.language), BOLD_FONT_SIZE));
     let width = i64::from(options.width);
     let left = options.min_left.max(names.max().unwrap_or(0).min(width / 5) + NAME_GAP + width / 100);
     (left, (width - left - 20).max(120))
