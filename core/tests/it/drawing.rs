@@ -273,3 +273,16 @@ fn compared_runs_have_each_time_at_the_same_place() {
         }
     }
 }
+
+#[test]
+fn what_a_client_learns_on_waking_is_written_after_its_pause() {
+    let scenario = library::find("expiry/gc-pause").unwrap().scenario();
+    let lock = locklab_core::locks::find("watchdog").unwrap();
+    let scene = view::scene(&simulator::run(&scenario, lock, Choices::defaults()).unwrap().history, Vec::new());
+    for (width, label) in [(800, "learns it lost the lock"), (376, "lock lost")] {
+        let options = Options { width, detail: Detail::Simple, ..Options::default() };
+        let woken = view::svg::plot_of(&scene, &options).0 + axis_of(&scene, &options).x_of_time(Time(17_000_000));
+        let boxes = label_boxes(&svg(&scene, &options));
+        assert!(boxes.iter().any(|(text, [left, ..])| text == label && *left >= woken), "{boxes:?}");
+    }
+}

@@ -71,9 +71,15 @@ impl Scene {
         }
     }
 
-    /// Returns the end of an axis that is to scale.
+    /// Returns the end of an axis that is to scale. It leaves room to say what a client finds when its pause ends.
     pub fn axis_end(&self) -> Time {
-        self.shared_axis.as_ref().map_or(self.end, |shared| shared.end)
+        if let Some(shared) = &self.shared_axis {
+            return shared.end;
+        }
+        let labelled =
+            self.marks.iter().filter(|mark| mark.prominence == Prominence::High && mark.kind != MarkKind::Entered);
+        let on_waking = labelled.filter(|mark| self.pause_before(mark).is_some());
+        on_waking.map(|mark| Time(mark.at.time.0.saturating_add(mark.at.time.0 / 3))).fold(self.end, Time::max)
     }
 }
 

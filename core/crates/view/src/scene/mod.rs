@@ -117,6 +117,16 @@ impl Scene {
             || self.folds.iter().any(|fold| fold.client == lane)
     }
 
+    /// Returns the pause from which the client of `mark` has just woken: less than a tenth of its length ago.
+    pub(crate) fn pause_before(&self, mark: &Mark) -> Option<&Bar> {
+        self.bars.iter().find(|bar| {
+            bar.kind == BarKind::Paused
+                && bar.lane == mark.lane
+                && bar.until <= mark.at
+                && mark.at.time.since(bar.until.time).0 < bar.until.time.since(bar.from.time).0 / 10
+        })
+    }
+
     /// Returns the index of the last event that `element` caused at the instant of `at`, such as its reply.
     pub fn last_immediate_effect(&self, element: Element, at: Point) -> u32 {
         let mut event = at.event;

@@ -158,6 +158,13 @@ impl Renderer<'_> {
             .collect();
         let anchor = if bounds.lane == LaneId::FAULTS { self.among_faults(x) } else { Anchor::without_neighbors(x) };
         self.label_at(priority, &class, label, anchor, &rows);
+        // Above or below a pause, the label would say that the client acted while it was paused.
+        if let Some(pause) = self.scene.pause_before(mark) {
+            self.label_at(priority, &class, self.localize(&mark.label), anchor, &rows);
+            self.make_fallbacks(first_label + 1);
+            let (left, right) = (self.x(pause.from), self.x(pause.until));
+            return self.keep_labels_off(first_label, &[Rect { left, right, top: bounds.top, bottom: bounds.bottom }]);
+        }
         self.keep_labels_off(first_label, &others);
         // To the right of the marker, the label would seem to name the next lease.
         if ends_lease {
