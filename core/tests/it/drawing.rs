@@ -253,9 +253,13 @@ fn only_damage_is_red_and_the_rejection_that_prevents_it_stands_out() {
     let fenced = svg(&run("fencing/stale-token-rejected").1, &options);
     assert!(fenced.contains("\"overlap\"") && fenced.contains("result-badge saved") && !fenced.contains("broken"));
 
-    let (_, scene) = run("resource/oversold");
+    assert!(svg(&run("resource/oversold").1, &options).contains(">sold out<"));
+    let scenario = library::find("resource/oversold").unwrap().scenario();
+    let history =
+        simulator::run(&scenario, locklab_core::locks::find("none").unwrap(), Choices::defaults()).unwrap().history;
+    let scene = view::scene(&history, Highlight::from_report(&check(&history), &history.header));
     let oversold = svg(&scene, &options);
-    assert!(oversold.contains(">2 sold of 1<") && !oversold.contains("saved"), "{oversold}");
+    assert!(oversold.contains(">2 sold of 1<") && !oversold.contains("saved"));
     // No color gives away the answer to a prediction.
     let damage = scene.highlights.iter().find(|highlight| highlight.is_harmful).unwrap();
     assert!(!svg(&scene, &Options { present: Some(damage.start(&scene)), ..options }).contains("broken"));

@@ -120,6 +120,10 @@ impl Builder<'_> {
                 outline.grants.extend(lease.map(|lease| (element, lease.lane)));
                 lease.map(|_| self.grant_label(element, mark))
             }
+            (EventKind::Client { event: ClientEvent::Refused { .. }, .. }, _) => {
+                is_essential = true;
+                None
+            }
             (EventKind::Grant { .. }, MarkKind::Expired) => Some(tr!("lock expires")),
             (EventKind::Grant { .. }, MarkKind::Lost) => Some(tr!("lock lost")),
             (EventKind::Client { .. }, MarkKind::Lost) => Some(tr!("learns it lost the lock")),
