@@ -48,7 +48,7 @@ impl Scene {
             is_damage: false,
             text: match request.target {
                 ExchangeTarget::Deduplicated => tr!("repeat ignored"),
-                _ => tr!("write blocked"),
+                _ => tr!("write refused"),
             },
         });
         damage.chain(rescues).collect()
