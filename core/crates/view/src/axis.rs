@@ -76,10 +76,15 @@ impl Scene {
         if let Some(shared) = &self.shared_axis {
             return shared.end;
         }
+        self.wakings().map(|at| Time(at.time.0.saturating_add(at.time.0 / 3))).fold(self.end, Time::max)
+    }
+
+    /// Returns the marks of the simple timeline whose labels must go to their right, because a pause is on their left.
+    fn wakings(&self) -> impl Iterator<Item = Point> {
+        let marks = (0..).map(Element::Mark).zip(&self.marks);
         let labelled =
-            self.marks.iter().filter(|mark| mark.prominence == Prominence::High && mark.kind != MarkKind::Entered);
-        let on_waking = labelled.filter(|mark| self.pause_before(mark).is_some());
-        on_waking.map(|mark| Time(mark.at.time.0.saturating_add(mark.at.time.0 / 3))).fold(self.end, Time::max)
+            marks.filter(|(element, mark)| mark.kind != MarkKind::Entered && !self.outline.omitted.contains(element));
+        labelled.filter_map(|(_, mark)| self.pause_before(mark).map(|_| mark.at))
     }
 }
 
@@ -276,6 +281,7 @@ fn knot_events(scene: &Scene) -> Vec<(u32, i64)> {
     const AFTER_FOLD: i64 = 6;
     const IN_WORK: i64 = 24;
     const AFTER_BAR_EDGE: i64 = 4;
+    const AFTER_WAKING: i64 = 160;
     let mut spaces: Vec<(u32, i64)> = Vec::new();
     // The events that an exchange causes at the instant of its execution, such as a new lease.
     let mut immediate_effects = BTreeSet::new();
@@ -301,6 +307,7 @@ fn knot_events(scene: &Scene) -> Vec<(u32, i64)> {
         };
         (mark.at.event, spacing)
     }));
+    spaces.extend(scene.wakings().map(|at| (at.event, AFTER_WAKING)));
     for bar in &scene.bars {
         let spacing = |event| if immediate_effects.contains(&event) { 0 } else { AFTER_BAR_EDGE };
         spaces.push((bar.from.event, if bar.kind == BarKind::Work { IN_WORK } else { spacing(bar.from.event) }));
