@@ -1,7 +1,7 @@
 //! State of the comparison matrix, which fills in as a worker evaluates its cells.
 //!
 //! A row is a [`Mechanism`] (a lock, with or without a guard at the resource), and a column is a failure mode. By
-//! default, a small table shows only the locks and faults of the guided tour.
+//! default, a small table shows only the main locks and faults. Its cells are computed ahead of time.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -10,13 +10,14 @@ use locklab_core::api::Error;
 use locklab_core::api::compare::CompareCell;
 use locklab_core::compare::{FailureMode, Mechanism, find_mechanisms, mechanisms, trade_offs};
 use locklab_core::i18n::{Language, Message as Label, Text};
+use locklab_core::locks::ServerRequirement;
 use locklab_core::msg;
 
 use super::{State, View};
 use crate::worker::{CellKey, JobRequest, WorkerMessage};
 
 /// The rows of the small table, each with its label. `v1` to `v5` are versions of a Redis lock.
-const MAIN_MECHANISMS: [(&str, Label); 8] = [
+const MAIN_MECHANISMS: [(&str, Label); 9] = [
     ("v1", msg!("no expiry")),
     ("v2", msg!("a TTL in a second command")),
     ("v3", msg!("a TTL in the same command")),
@@ -25,6 +26,7 @@ const MAIN_MECHANISMS: [(&str, Label); 8] = [
     ("redlock", msg!("Redlock")),
     ("fenced+fencing", msg!("fencing tokens from Redis")),
     ("etcd+fencing", msg!("fencing tokens from etcd")),
+    ("none+atomic", msg!("conditional UPDATE, no lock")),
 ];
 
 /// The columns of the small table. They are chosen so that each of the locks v2 to v5 fails in fewer columns than the
@@ -39,8 +41,11 @@ const MAIN_FAILURE_MODES: [FailureMode; 7] = [
     FailureMode::Failover,
 ];
 
+/// The cells of the small table, one on each line. This is the golden file of a test.
+const MAIN_TABLE: &str = include_str!("main-table.jsonl");
+
 /// The evaluated cells, the row filter and the expanded cell.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct MatrixState {
     entries: Rc<BTreeMap<CellKey, Rc<CompareCell>>>,
     /// Whether all locks and failure modes are shown instead of the small table.
@@ -62,6 +67,18 @@ pub enum MatrixAction {
     ToggleDetails(Option<CellKey>),
     /// Handles a message from the worker.
     Worker(WorkerMessage),
+}
+
+impl Default for MatrixState {
+    fn default() -> MatrixState {
+        thread_local! {
+            // A cell that cannot be read is left to the worker.
+            static CELLS: Rc<BTreeMap<CellKey, Rc<CompareCell>>> =
+                Rc::new(MAIN_TABLE.lines().filter_map(|line| serde_json::from_str(line).ok()).collect());
+        }
+        let entries = CELLS.with(Rc::clone);
+        MatrixState { entries, is_full: false, filter: String::new(), open: None, error: None }
+    }
 }
 
 impl MatrixState {
@@ -86,8 +103,15 @@ impl MatrixState {
 
     /// Returns a row's cells, with `None` for those not yet evaluated.
     pub fn entries(&self, row: &Mechanism) -> Vec<Option<Rc<CompareCell>>> {
-        let name = row.name();
-        self.columns().iter().map(|failure_mode| self.entry(&(name.clone(), *failure_mode)).cloned()).collect()
+        self.columns().iter().map(|failure_mode| self.entry(&self.shown_cell(row, *failure_mode)).cloned()).collect()
+    }
+
+    /// Returns the cell that a column shows. Independent masters have no failover, so in the small table one of them
+    /// goes down instead, as on the ladder.
+    pub fn shown_cell(&self, row: &Mechanism, column: FailureMode) -> CellKey {
+        let is_quorum = matches!(row.lock.requires, ServerRequirement::IndependentRedis { .. });
+        let is_replaced = !self.is_full && is_quorum && column == FailureMode::Failover;
+        (row.name(), if is_replaced { FailureMode::CrashServer } else { column })
     }
 
     /// Returns a cell if it has been evaluated.
@@ -116,7 +140,7 @@ impl MatrixState {
         let keys = visible
             .iter()
             .chain(&hidden)
-            .flat_map(|row| self.columns().iter().map(|failure_mode| (row.name(), *failure_mode)));
+            .flat_map(|row| self.columns().iter().map(|failure_mode| self.shown_cell(row, *failure_mode)));
         keys.filter(|key| !self.entries.contains_key(key)).collect()
     }
 

@@ -11,11 +11,8 @@ fn update(state: &State, action: MatrixAction) -> State {
     state.apply(Action::Matrix(action))
 }
 
-/// Opens the matrix and computes the cell for `token-lua` with a pause.
-fn with_one_cell() -> State {
-    let state = State::new(Language::English).apply(Action::Navigate("compare/all".into()));
-    let messages = run_job(&JobRequest::Compare(vec![("token-lua".into(), FailureMode::Pause)]));
-    messages.into_iter().fold(state, |state, message| update(&state, MatrixAction::Worker(message)))
+fn full_matrix() -> State {
+    State::new(Language::English).apply(Action::Navigate("compare/all".into()))
 }
 
 #[test]
@@ -23,15 +20,18 @@ fn each_cell_is_requested_once() {
     let state = State::new(Language::English).apply(Action::Navigate("compare/all".into()));
     assert_eq!((state.view, state.route().as_deref()), (View::Compare, Some("compare/all")));
     let all = mechanisms().len() * FailureMode::ALL.len();
-    assert_eq!((state.matrix.progress(), state.matrix.missing().len()), ((0, all), all));
-    let state = with_one_cell();
-    assert_eq!((state.matrix.progress(), state.matrix.missing().len()), ((1, all), all - 1));
-    assert!(!state.matrix.missing().contains(&("token-lua".into(), FailureMode::Pause)));
+    let (known, total) = state.matrix.progress();
+    assert_eq!((total, state.matrix.missing().len()), (all, all - known));
+    let cell = state.matrix.missing().remove(0);
+    let messages = run_job(&JobRequest::Compare(vec![cell.clone()]));
+    let state = messages.into_iter().fold(state, |state, message| update(&state, MatrixAction::Worker(message)));
+    assert_eq!(state.matrix.progress(), (known + 1, all));
+    assert!(!state.matrix.missing().contains(&cell));
 }
 
 #[test]
 fn no_job_runs_when_the_matrix_is_hidden_or_has_failed() {
-    let state = with_one_cell();
+    let state = full_matrix();
     assert_eq!(state.matrix_job_key(), Some((true, String::new())));
     assert_eq!(State { view: View::Run, ..state.clone() }.matrix_job_key(), None);
     let failed =
@@ -42,7 +42,7 @@ fn no_job_runs_when_the_matrix_is_hidden_or_has_failed() {
 
 #[test]
 fn filtered_rows_are_computed_first() {
-    let state = update(&with_one_cell(), MatrixAction::Filter(" RedLock".into()));
+    let state = update(&full_matrix(), MatrixAction::Filter(" RedLock".into()));
     assert!(!state.matrix.rows().is_empty());
     assert!(state.matrix.rows().iter().all(|row| row.name().contains("redlock")));
     assert!(state.matrix.missing()[0].0.contains("redlock"));
@@ -52,7 +52,7 @@ fn filtered_rows_are_computed_first() {
 
 #[test]
 fn cells_have_labels_and_details() {
-    let state = with_one_cell();
+    let state = full_matrix();
     let html = render(state.clone());
     assert!(
         html.contains("token-lua, client pauses (GC): data corrupted in")
@@ -70,7 +70,7 @@ fn cells_have_labels_and_details() {
 
 #[test]
 fn the_main_table_has_only_words_until_a_cell_is_opened() {
-    let full = with_one_cell();
+    let full = full_matrix();
     let main = full.apply(Action::Navigate("compare".into()));
     for figure in ["unsafe</span>*", "ok ≤"] {
         assert!(render(full.clone()).contains(figure) && !render(main.clone()).contains(figure), "{figure}");
@@ -86,13 +86,13 @@ fn the_main_table_has_only_words_until_a_cell_is_opened() {
 
 #[test]
 fn the_matrix_is_localized() {
-    let html = render(with_one_cell().apply(Action::SetLanguage(Language::Chinese)));
+    let html = render(full_matrix().apply(Action::SetLanguage(Language::Chinese)));
     assert!(html.contains("客户端暂停") && html.contains("次数据损坏") && !html.contains("client pauses"));
 }
 
 #[test]
 fn the_comparison_opens_on_the_small_table() {
-    let state = with_one_cell().apply(Action::Navigate("compare".into()));
+    let state = full_matrix().apply(Action::Navigate("compare".into()));
     let names: Vec<String> = state.matrix.rows().iter().map(|row| row.name()).collect();
     assert_eq!(
         names,
@@ -104,17 +104,29 @@ fn the_comparison_opens_on_the_small_table() {
             "watchdog",
             "redlock",
             "fenced+fencing",
-            "etcd+fencing"
+            "etcd+fencing",
+            "none+atomic"
         ]
     );
-    assert_eq!(state.matrix.progress(), (1, 56));
-    let messages = run_job(&state.matrix.job());
-    let state = messages.into_iter().fold(state, |state, message| update(&state, MatrixAction::Worker(message)));
+    assert_eq!((state.matrix.progress(), state.matrix_job_key()), ((63, 63), None));
     let failures =
         |row| state.matrix.entries(row).iter().flatten().filter(|cell| cell.result.verdict.is_failure()).count();
-    assert_eq!(state.matrix.rows().iter().map(failures).collect::<Vec<_>>(), [6, 5, 4, 3, 2, 2, 1, 0]);
+    assert_eq!(state.matrix.rows().iter().map(failures).collect::<Vec<_>>(), [6, 5, 4, 3, 2, 2, 1, 0, 0]);
     let html = crate::text_of(&render(state));
     for expected in ["✕ unsafe", "■ stuck", "○ outage", "tokens from etcd", "Trade-off of v2"] {
         assert!(html.contains(expected), "{expected}");
     }
+}
+
+#[test]
+fn the_stored_table_is_what_the_runs_give() {
+    let matrix = &State::new(Language::English).matrix;
+    let rows = matrix.rows();
+    let keys = rows.iter().flat_map(|row| matrix.columns().iter().map(|column| matrix.shown_cell(row, *column)));
+    let mut lines = String::new();
+    for message in run_job(&JobRequest::Compare(keys.collect())) {
+        let WorkerMessage::Cells(cells) = message else { panic!("{message:?}") };
+        lines.extend(cells.iter().map(|cell| serde_json::to_string(cell).unwrap() + "\n"));
+    }
+    expect_test::expect_file!["../../src/state/main-table.jsonl"].assert_eq(&lines);
 }

@@ -76,7 +76,7 @@ fn the_small_table_fits_one_screen_with_a_word_in_each_cell() -> anyhow::Result<
         page.open("#tour/table").await?;
         let complete = page.query(By::Css(".matrix-card:not(:has(.pending))"));
         complete.wait(Duration::from_secs(120), Duration::from_millis(200)).first().await?;
-        assert_eq!(page.find_all(By::Css(".cell-word")).await?.len(), 56);
+        assert_eq!(page.find_all(By::Css(".cell-word")).await?.len(), 63);
         assert!(page.text_of("[data-cell=token-lua-pause] .cell-word").await?.contains("unsafe"));
         crate::workbench::ensure_in_viewport(page, &[".matrix-card table"], "the small table").await
     })

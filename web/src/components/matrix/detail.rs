@@ -28,7 +28,7 @@ pub fn Detail(properties: &DetailProperties) -> Html {
     let DetailProperties { language, title, open, entry, dispatch } = properties;
     use_effect_with(open.clone(), |_| browser::dom::reveal(".detail"));
     let messages = messages(*language);
-    let (_, failure_mode) = open;
+    let failure_mode = entry.fault;
     html! {
         <section class="detail" role="status">
             <button type="button" class="close" aria-label={messages.close}
@@ -37,7 +37,7 @@ pub fn Detail(properties: &DetailProperties) -> Html {
             </button>
             <h3>{ title }{ " · " }{ failure_mode.title().in_language(*language) }</h3>
             <p class="cell-result"><strong>{ with_code(entry.result.summary().in_language(*language)) }</strong></p>
-            { for entry.result.figures(*failure_mode).iter().map(|line| html! {
+            { for entry.result.figures(failure_mode).iter().map(|line| html! {
                 <p class="muted small">{ with_code(line.in_language(*language)) }</p>
             }) }
             if let Some(code) = &entry.replay_code {

@@ -4,7 +4,7 @@ mod detail;
 mod row;
 
 use locklab_core::compare::{FailureMode, Timing, counter_note, failover_note, workload_note};
-use locklab_core::i18n::Language;
+use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 use yew::{Callback, Html, InputEvent, KeyboardEvent, classes, html};
 
@@ -39,6 +39,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     let notes = matrix
         .trade_offs()
         .into_iter()
+        .chain(is_brief.then(redlock_note))
         .chain(needs_counter_note.then(counter_note))
         .chain([workload_note(Timing::default()), failover_note(Timing::default())]);
     html! {
@@ -106,6 +107,10 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     }
 }
 
+fn redlock_note() -> Text {
+    tr!("Redlock has no replicas, so one of its masters goes down instead. It is unsafe if they restart without data.")
+}
+
 fn table_header(language: Language, columns: &[FailureMode]) -> Html {
     html! {
         <thead>
@@ -128,9 +133,9 @@ fn legend(is_brief: bool, language: Language) -> Html {
         ("✕", messages.legend_brief_corrupted),
         ("■", messages.legend_stuck),
         ("○", messages.legend_unavailable),
+        ("–", messages.legend_not_applicable),
     ];
-    let full =
-        [("–", messages.legend_not_applicable), ("*", messages.legend_overlap), ("≤", messages.legend_threshold)];
+    let full = [("*", messages.legend_overlap), ("≤", messages.legend_threshold)];
     let symbols = brief.iter().chain(full.iter().filter(|_| !is_brief));
     html! {
         <dl class="matrix-legend">

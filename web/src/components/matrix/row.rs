@@ -5,8 +5,8 @@
 use std::rc::Rc;
 
 use locklab_core::api::compare::CompareCell;
-use locklab_core::compare::{CellResult, CellVerdict, FailureMode, Mechanism};
-use locklab_core::i18n::{Language, Localize};
+use locklab_core::compare::{CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism};
+use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::tr;
 use yew::{Callback, Html, Properties, component, html};
 
@@ -87,11 +87,11 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
     let name = mechanism.name();
     let summary = match result.threshold {
         Some(threshold) => {
-            tr!("{summary}; {threshold}", summary = result.summary(), threshold = threshold.describe(failure_mode))
+            tr!("{summary}; {threshold}", summary = result.summary(), threshold = threshold.describe(entry.fault))
         }
         None => result.summary(),
     };
-    let (column_title, summary) = (failure_mode.title().localize(*language), summary.localize(*language));
+    let (column_title, summary) = (entry.fault.title().localize(*language), summary.localize(*language));
     let key = (name.clone(), failure_mode);
     let shown_threshold = if *is_brief { None } else { result.threshold };
     html! {
@@ -104,6 +104,9 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
                 onclick={dispatch.reform(move |_| Action::Matrix(MatrixAction::ToggleDetails(Some(key.clone()))))}>
                 <span aria-hidden="true">
                     <span class="cell-word">{ verdict_text(result, *is_brief, *language) }</span>
+                    if let Some(remark) = remark(entry, failure_mode).filter(|_| *is_brief) {
+                        <small>{ remark.localize(*language) }</small>
+                    }
                     if let Some(threshold) = shown_threshold {
                         <small class="cell-threshold">
                             { tr!("ok ≤ {span}", span = threshold.safe).in_language(*language) }
@@ -113,6 +116,16 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
                 <span class="visually-hidden">{ format!("{}, {column_title}: {summary}", title(properties)) }</span>
             </button>
         </td>
+    }
+}
+
+/// Says why a cell was not tested with the fault of its `column`.
+fn remark(entry: &CompareCell, column: FailureMode) -> Option<Text> {
+    match entry.result.verdict {
+        CellVerdict::NotApplicable { reason: Inapplicable::NoLock | Inapplicable::NoServer } => {
+            Some(tr!("no lock to break"))
+        }
+        _ => (entry.fault != column).then(|| tr!("one master goes down")),
     }
 }
 
