@@ -14,10 +14,10 @@ pub use locklab_core::view::svg::Theme;
 pub use messages::{Messages, messages, theme, topic};
 pub use state::{
     Action, COURSE, Chapter, Cursor, Deck, DesignAction, Draft, DragHandle, FaultEdit, FaultTiming, FormEdit, Game,
-    GameAction, ImportAction, JobStatus, LaneFault, Layout, LayoutInput, LessonAction, LessonsState, LoadedRun,
+    GameAction, Grade, ImportAction, JobStatus, LaneFault, Layout, LayoutInput, LessonAction, LessonsState, LoadedRun,
     MAX_COMPARED, MAX_FILE_BYTES, MatrixAction, MatrixState, Mishap, Move, Panel, ParameterValue, PendingImport,
     Picture, PointerTarget, Position, Presentation, Question, ReviewAction, ReviewState, RunComparison, RunSource,
-    Runner, RunnerAction, STORY, SavedSession, ScenarioParameter, SearchAction, SearchState, Selection, Shelf,
+    Rung, Runner, RunnerAction, STORY, SavedSession, ScenarioParameter, SearchAction, SearchState, Selection, Shelf,
     Showcase, ShownRun, Slide, SlideAction, SlideKind, Speed, Stage, State, TRACK_LENGTH, Task, UndoHistory, View,
     Viewport, ViewportAction, Work,
 };

@@ -33,15 +33,13 @@ messages! {
     stop: msg!("Stop"),
 
     // Front page
-    headline: msg!("A Redis lock can expire while its holder is still working."),
     mishaps: msg!("What goes wrong"),
     mishap_length: msg!("How long"),
     showcase_lease: msg!("The TTL is 10 s; v1 has none."),
-    legend_working: msg!("legend" => "selling"),
-    legend_frozen: msg!("legend" => "paused"),
-    legend_waiting: msg!("legend" => "waiting"),
-    legend_expiry: msg!("legend" => "lock expires"),
-    legend_conflict: msg!("legend" => "two holders"),
+    record_heading: msg!("Faults survived"),
+    showcase_answer: msg!(
+        "Here **only the conditional UPDATE survives all six faults**, but it needs the data to be in one database."
+    ),
     open_row: msg!("Click a row for its timeline."),
     to_story: msg!("Read the ten-minute story →"),
     to_game: msg!("Break each lock yourself →"),

@@ -1,15 +1,20 @@
 //! The top of the front page: one sentence, a choice of what goes wrong, and the ladder.
 
-use locklab_core::i18n::{Language, Localize, Message};
+use locklab_core::i18n::{Language, Localize};
 use locklab_core::time::Span;
-use locklab_core::view::{LadderRow, ResultMark};
+use locklab_core::tr;
+use locklab_core::view::{Ladder, LadderRow};
 use yew::{Callback, Html, InputEvent, Properties, classes, component, html};
 
 use super::header::guide_url;
 use super::prose::inline_about;
 use crate::browser::input;
 use crate::messages::messages;
-use crate::state::{Action, Mishap, Showcase};
+use crate::state::{Action, Grade, Mishap, Rung, Showcase};
+
+/// The widths in pixels for which the strips are laid out. The style sheet shows one of the two.
+const WIDE: i64 = 700;
+const NARROW: i64 = 350;
 
 #[derive(PartialEq, Properties)]
 pub struct ShowcaseProperties {
@@ -23,12 +28,11 @@ pub fn ShowcaseView(properties: &ShowcaseProperties) -> Html {
     let ShowcaseProperties { language, showcase, dispatch } = properties;
     let (language, messages) = (*language, messages(*language));
     let ladder = showcase.ladder();
-    let mut strips: Vec<Html> =
-        ladder.strips(language).into_iter().map(|svg| Html::from_html_unchecked(svg.into())).collect();
+    let mut strips = strips(&ladder, language);
     let axis = strips.pop();
     html! {
         <section class="showcase">
-            <h2>{ messages.headline }</h2>
+            <h2>{ showcase.mishap.headline().in_language(language) }</h2>
             <div class="pills" role="group" aria-label={messages.mishaps}>
                 for (mishap, name, label) in Mishap::ALL {
                     <button type="button" data-mishap={name} aria-pressed={(mishap == showcase.mishap).to_string()}
@@ -45,11 +49,16 @@ pub fn ShowcaseView(properties: &ShowcaseProperties) -> Html {
                     </p>
                     { length_slider(properties) }
                 </div>
-                for ((labels, run), strip) in Showcase::ROWS.into_iter().zip(&ladder.rows).zip(strips) {
-                    { row(labels, run, strip, properties) }
+                <div class="ladder-repair">
+                    <p>{ inline_about(showcase.conclusion(&ladder).in_language(language), &[]) }</p>
+                    <span aria-hidden="true">{ messages.record_heading }</span>
+                </div>
+                for ((rung, run), strip) in Rung::ALL.iter().zip(&ladder.rows).zip(strips) {
+                    { row(rung, run, strip, properties) }
                 }
-                <div class="ladder-axis">{ axis }</div>
-                { legend(language) }
+                <div class="ladder-axis">{ axis }<small class="muted">{ messages.open_row }</small></div>
+                { legend(&ladder, language) }
+                <p class="ladder-answer">{ inline_about(messages.showcase_answer, &[]) }</p>
             </div>
         </section>
     }
@@ -81,38 +90,52 @@ fn length_slider(ShowcaseProperties { language, showcase, dispatch }: &ShowcaseP
     }
 }
 
-fn row(
-    (lock, name, commands): (&'static str, Message, Message),
-    run: &LadderRow,
-    strip: Html,
-    properties: &ShowcaseProperties,
-) -> Html {
-    let language = properties.language;
-    let tone = match run.mark {
-        ResultMark::Passed => "verdict-ok",
-        ResultMark::Risky | ResultMark::Unknown => "verdict-warning",
-        ResultMark::Failed => "verdict-error",
-    };
+/// Renders the strip of each row, and last the axis.
+fn strips(ladder: &Ladder, language: Language) -> Vec<Html> {
+    let pairs = ladder.strips(language, WIDE).into_iter().zip(ladder.strips(language, NARROW));
+    pairs.map(|(wide, narrow)| Html::from_html_unchecked((wide + &narrow).into())).collect()
+}
+
+fn row(rung: &Rung, run: &LadderRow, strip: Html, properties: &ShowcaseProperties) -> Html {
+    let ShowcaseProperties { language, showcase, .. } = *properties;
+    let (symbol, tone) = showcase.grade(run).style();
+    let repair = (rung.lock == showcase.mishap.repaired_by()).then_some("is-repair");
+    let href = format!("#{}/{}", showcase.route(), rung.lock);
     html! {
-        <a class={classes!("rung", tone)} data-lock={lock} href={format!("#{}/{lock}", properties.showcase.route())}>
-            <b>{ name.in_language(language) }</b>
-            <code>{ commands.in_language(language) }</code>
+        <a class={classes!("rung", tone, repair)} data-lock={rung.lock} {href}>
+            <span class="rung-name">
+                <b>{ rung.name.in_language(language) }</b>
+                <code>{ rung.commands.in_language(language) }</code>
+            </span>
             { strip }
-            <strong>{ format!("{} {}", run.mark.symbol(), run.outcome.in_language(language)) }</strong>
+            <strong>{ format!("{symbol} {}", run.outcome.in_language(language)) }</strong>
+            { record(rung, showcase.mishap, language) }
         </a>
     }
 }
 
-fn legend(language: Language) -> Html {
-    let messages = messages(language);
+/// Renders how a row does under every mishap, so that nobody judges it by the one that is `shown`.
+fn record(rung: &Rung, shown: Mishap, language: Language) -> Html {
+    let count = rung.record.iter().filter(|grade| **grade == Grade::Survives).count() as u64;
+    let summary = tr!("Survives {count} of the six faults", count).localize(language);
+    html! {
+        <span class="rung-record" role="img" aria-label={summary}>
+            for ((mishap, _, label), (symbol, tone)) in Mishap::ALL.into_iter().zip(rung.record.map(Grade::style)) {
+                <i class={classes!(tone, (mishap == shown).then_some("is-shown"))} title={label.in_language(language)}>
+                    { symbol }
+                </i>
+            }
+            <span>{ format!("{count}/{}", rung.record.len()) }</span>
+        </span>
+    }
+}
+
+fn legend(ladder: &Ladder, language: Language) -> Html {
     html! {
         <ul class="ladder-legend">
-            <li class="is-working">{ messages.legend_working }</li>
-            <li class="is-frozen">{ messages.legend_frozen }</li>
-            <li class="is-waiting">{ messages.legend_waiting }</li>
-            <li class="is-expiry">{ messages.legend_expiry }</li>
-            <li class="is-conflict">{ messages.legend_conflict }</li>
-            <li>{ messages.open_row }</li>
+            for (image, name) in ladder.symbols() {
+                <li>{ Html::from_html_unchecked(image.into()) }{ name.localize(language) }</li>
+            }
         </ul>
     }
 }

@@ -2,12 +2,14 @@
 
 use locklab_core::checker::{Ending, Property, Report, check};
 use locklab_core::choices::Choices;
-use locklab_core::i18n::{Message, Text};
+use locklab_core::i18n::Text;
 use locklab_core::scenario::{LockSetup, Scenario, set};
-use locklab_core::time::Span;
-use locklab_core::view::{Ladder, LadderRow};
-use locklab_core::{locks, msg, simulator, tr};
+use locklab_core::time::{Rounded, Span};
+use locklab_core::view::{Ladder, LadderRow, ResultMark};
+use locklab_core::{locks, simulator, tr};
 
+use super::mishap::Mishap;
+use super::rung::{Grade, Rung};
 use super::{RunSource, State, View};
 
 const NAME: &str = "shop";
@@ -23,48 +25,10 @@ retry = "500ms"
 [resource]
 kind    = "stock"
 initial = 1
-
-[[client]]
-name = "A"
-work = "3s"
-
-[[client]]
-name   = "B"
-starts = "1s"
-work   = "3s"
 "#;
 
-/// A late release harms the next two clients.
-const THIRD_CLIENT: &str = "\n[[client]]\nname   = \"C\"\nstarts = \"11s\"\nwork   = \"3s\"\n";
-
-/// What goes wrong.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mishap {
-    /// The holder crashes.
-    Crash,
-    /// A client crashes after the first command of its acquire.
-    CrashBetween,
-    /// The holder's release is delayed.
-    LateRelease,
-    /// The holder works for a long time.
-    SlowWork,
-    /// The holder's process is paused.
-    Pause,
-    /// A lagging replica replaces the master.
-    Failover,
-}
-
-impl Mishap {
-    /// Each mishap with its name in a route and its label, in the order in which the versions repair them.
-    pub const ALL: [(Mishap, &'static str, Message); 6] = [
-        (Mishap::Crash, "crash", msg!("Crash")),
-        (Mishap::CrashBetween, "crash-between", msg!("Crash between commands")),
-        (Mishap::LateRelease, "late-release", msg!("Late release")),
-        (Mishap::SlowWork, "slow-work", msg!("Slow work")),
-        (Mishap::Pause, "pause", msg!("GC pause")),
-        (Mishap::Failover, "failover", msg!("Failover")),
-    ];
-}
+/// The TTL in [`SHOP`].
+const TTL: Span = Span::from_secs(10);
 
 /// What the ladder shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,17 +42,6 @@ pub struct Showcase {
 impl Showcase {
     /// The longest mishap.
     pub const MAX_SECONDS: u64 = 20;
-
-    /// The lock, the name and the commands of each row.
-    pub const ROWS: [(&'static str, Message, Message); 7] = [
-        ("v1", msg!("v1"), msg!("SETNX")),
-        ("v2", msg!("v2"), msg!("SETNX, EXPIRE")),
-        ("v3", msg!("v3"), msg!("SET NX EX")),
-        ("v4", msg!("v4"), msg!("+ Lua release")),
-        ("v5", msg!("v5"), msg!("+ watchdog")),
-        ("redlock", msg!("Redlock"), msg!("SET on 5 nodes")),
-        ("fenced", msg!("Fencing"), msg!("+ INCR token")),
-    ];
 
     /// Returns a mishap at a length that does harm.
     pub fn new(mishap: Mishap) -> Showcase {
@@ -111,10 +64,10 @@ impl Showcase {
     pub fn story(self) -> Text {
         let time = Span::from_secs(self.seconds.unwrap_or(0));
         match self.mishap {
-            Mishap::Crash => tr!("**A** takes the lock and crashes. **B** wants the last item."),
+            Mishap::Crash => tr!("**A** crashes while selling the last item. **B** wants it too."),
             Mishap::CrashBetween => tr!("**A** crashes after its first command. **B** wants the last item."),
             Mishap::LateRelease => {
-                tr!("**A**'s release reaches one server {time} late. **B** and **C** want the last item.", time)
+                tr!("**A** sells one of two items, and unlocks {time} late. **B** and **C** want one.", time)
             }
             Mishap::SlowWork => tr!("**A** needs {time} to sell the last item. **B** wants it too.", time),
             Mishap::Pause => tr!("**A** freezes for {time} while selling the last item. **B** wants it too.", time),
@@ -122,54 +75,107 @@ impl Showcase {
         }
     }
 
+    /// Says what repairs the mishap or, if no lock in `ladder` fails, says so. In Markdown.
+    pub fn conclusion(self, ladder: &Ladder) -> Text {
+        if ladder.rows.iter().any(|row| row.mark != ResultMark::Passed) {
+            self.mishap.repair()
+        } else {
+            tr!("At this length, no version sells too much. Move the slider to find one that breaks them.")
+        }
+    }
+
+    /// Grades a row of this ladder.
+    pub fn grade(self, row: &LadderRow) -> Grade {
+        // To wait for a holder that is really working is what a lock is for.
+        let is_held_up = row.longest_wait > TTL && self.mishap != Mishap::SlowWork;
+        match row.mark {
+            _ if row.is_harmed => Grade::Fails,
+            ResultMark::Failed | ResultMark::Risky | ResultMark::Unknown => Grade::Lucky,
+            ResultMark::Passed if is_held_up => Grade::Outage,
+            ResultMark::Passed => Grade::Survives,
+        }
+    }
+
     /// Runs every row. These runs are so short that they need no worker.
     pub fn ladder(self) -> Ladder {
-        let row = |(name, ..): (&str, _, _)| {
+        let row = |Rung { lock: name, .. }| {
             let scenario = self.scenario(name);
             let lock = scenario.lock.spec().expect("a built-in lock");
             let history = simulator::run(&scenario, &lock, Choices::defaults()).expect("every row can run").history;
             let report = check(&history);
             let mut row = LadderRow::new(name.to_owned(), &history, &report);
-            row.outcome = outcome(&report, &row);
+            row.outcome = outcome(&report, &row, self.grade(&row));
             row
         };
-        Ladder { rows: Showcase::ROWS.map(row).to_vec() }
+        Ladder { rows: Rung::ALL.map(row).to_vec() }
     }
 
     fn scenario(self, lock: &str) -> Scenario {
-        let time = self.seconds.unwrap_or(0);
-        let settings = match self.mishap {
-            Mishap::Crash => "fault=[{ crash = 'A', at = '2s' }]".to_owned(),
-            Mishap::CrashBetween => "fault=[{ crash = 'A', at = 'A.acquire-executed' }]".to_owned(),
-            Mishap::LateRelease => {
-                format!("initial=2;B.work=6s;fault=[{{ delay = 'request', at = 'A.before-unlock', by = '{time}s' }}]")
-            }
-            Mishap::SlowWork => format!("A.work={time}s"),
-            Mishap::Pause => format!("fault=[{{ pause = 'A', at = '2s', for = '{time}s' }}]"),
-            Mishap::Failover => format!(
-                "A.work=8s;B.starts=3s;servers.redis=replicated;lag={time}s;fault=[{{ failover = 'replica-1', at = '2.5s' }}]"
-            ),
-        };
-        let shop = [SHOP, if self.mishap == Mishap::LateRelease { THIRD_CLIENT } else { "" }].concat();
-        let text = settings.split(';').fold(shop, |text, setting| set(&text, setting).expect("a known key"));
+        let lock = locks::lookup(lock).expect("a built-in lock");
+        let has_lock = lock.guarantees.exclusion;
+        let mut shop = SHOP.to_owned();
+        for (name, starts, work) in self.clients() {
+            let steps = if has_lock {
+                format!("work = '{work}s'")
+            } else {
+                format!("steps = ['lock', '{work}s', 'atomic', 'unlock']")
+            };
+            shop += &format!("[[client]]\nname = '{name}'\nstarts = '{starts}'\n{steps}\n");
+        }
+        let text = self.settings(has_lock).iter().fold(shop, |text, setting| set(&text, setting).expect("a known key"));
         let mut scenario = Scenario::parse(NAME, &text).expect("a valid scenario");
         // No fault is dropped. For Redlock, the Redis that dies in the story is one of its nodes.
-        scenario.change_lock(locks::lookup(lock).expect("a built-in lock"), LockSetup::AsStated);
+        scenario.change_lock(lock, LockSetup::AsStated);
         Scenario { title: tr!("The last item"), ..scenario }
+    }
+
+    /// Returns each client's name, start and seconds of work.
+    fn clients(self) -> Vec<(&'static str, &'static str, u64)> {
+        match self.mishap {
+            Mishap::Crash | Mishap::CrashBetween | Mishap::Pause => vec![("A", "0s", 3), ("B", "1s", 3)],
+            // A late release harms the next two clients.
+            Mishap::LateRelease => vec![("A", "0s", 3), ("B", "1s", 6), ("C", "11s", 3)],
+            Mishap::SlowWork => vec![("A", "0s", self.seconds.unwrap_or(0)), ("B", "500ms", 3)],
+            Mishap::Failover => vec![("A", "0s", 8), ("B", "3s", 3)],
+        }
+    }
+
+    /// Returns the changes to the shop. Without a lock, there is no release, and a crash hits the `UPDATE`.
+    fn settings(self, has_lock: bool) -> Vec<String> {
+        let time = self.seconds.unwrap_or(0);
+        let fault = |fields: &str| format!("fault=[{{ {fields} }}]");
+        let mut settings = match self.mishap {
+            Mishap::Crash if has_lock => vec![fault("crash = 'A', at = '2s'")],
+            Mishap::CrashBetween if has_lock => vec![fault("crash = 'A', at = 'A.acquire-executed'")],
+            Mishap::Crash | Mishap::CrashBetween => vec![fault("crash = 'A', at = 'A.write-sent'")],
+            Mishap::LateRelease if has_lock => vec![
+                "initial=2".to_owned(),
+                fault(&format!("delay = 'request', at = 'A.before-unlock', by = '{time}s'")),
+            ],
+            Mishap::LateRelease => vec!["initial=2".to_owned()],
+            Mishap::SlowWork => Vec::new(),
+            Mishap::Pause => vec![fault(&format!("pause = 'A', at = '2s', for = '{time}s'"))],
+            Mishap::Failover => vec![
+                "servers.redis=replicated".to_owned(),
+                format!("lag={time}s"),
+                fault("failover = 'replica-1', at = '2.5s'"),
+            ],
+        };
+        if !has_lock {
+            settings.push("stored_in=postgresql".to_owned());
+        }
+        settings
     }
 }
 
 /// Says what happened to the last item.
-fn outcome(report: &Report, row: &LadderRow) -> Text {
+fn outcome(report: &Report, row: &LadderRow, grade: Grade) -> Text {
     match report.ending() {
         Ending::Corrupted if report.verdict(Property::NoOversell).is_violated() => tr!("Sold twice"),
         Ending::Blocked => tr!("Locked for ever"),
-        Ending::Guarded => tr!("Late write refused"),
-        Ending::IntactByLuck | Ending::GuardedInDoubt => tr!("Sold once, by luck"),
-        Ending::Clean | Ending::Uncontended | Ending::InDoubt(_) => match &row.wait {
-            Some(wait) => tr!("Sold once; {wait}", wait),
-            None => tr!("Sold once"),
-        },
+        _ if grade == Grade::Outage => tr!("Stalled for {time}", time = Rounded(row.longest_wait)),
+        Ending::LockFailed | Ending::IntactByLuck | Ending::GuardedInDoubt => tr!("Sold once, by luck"),
+        Ending::Guarded | Ending::Clean | Ending::Uncontended => tr!("Sold once"),
         _ => row.outcome.clone(),
     }
 }
@@ -185,7 +191,7 @@ impl State {
                 Showcase::new(mishap).seconds.map(|usual| linked.unwrap_or(usual).clamp(1, Showcase::MAX_SECONDS));
             self.showcase = Showcase { mishap, seconds };
         }
-        match parts.next().filter(|lock| Showcase::ROWS.iter().any(|(known, ..)| known == lock)) {
+        match parts.next().filter(|lock| Rung::ALL.iter().any(|rung| rung.lock == *lock)) {
             Some(lock) => {
                 let source = RunSource::from_text(NAME, &self.showcase.scenario(lock).to_toml());
                 State { view: View::Run, compared: Vec::new(), ..self }.load(Ok(source))

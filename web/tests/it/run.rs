@@ -149,7 +149,7 @@ fn compared_locks_share_an_axis() {
     let ends = [&state.loaded]
         .into_iter()
         .chain(&state.compared)
-        .map(|loaded| loaded.run().expect("the lock is applicable").scene.end);
+        .map(|loaded| loaded.run().expect("the lock is applicable").scene.axis_end());
     assert_eq!(state.common_end(), ends.max());
     let html = render(state.clone());
     assert_eq!(html.matches("data-compared=").count(), 4);

@@ -59,7 +59,10 @@ fn a_picture_has_the_same_rows_and_frames_only_the_overlap() {
         let (first, second) = picture.split_once("v1 setnx-del").unwrap();
         assert!(first.contains("v4 token-lua") && first.contains("✗ Data corrupted"), "{first}");
         assert!(second.contains("✓ Data intact; B waited 16s"), "{second}");
-        assert!(first.contains(r#""conflict""#) && !second.contains(r#""conflict""#), "{picture}");
+        let (second, _legend) = second.split_once(r#"class="axis""#).unwrap();
+        for shown in [r#""overlap""#, ">expires<", ">lost update<"] {
+            assert!(first.contains(shown) && !second.contains(shown), "{shown}: {picture}");
+        }
     }
 }
 

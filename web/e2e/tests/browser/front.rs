@@ -14,12 +14,10 @@ fn a_first_visitor_sees_a_lock_fail_without_a_click() -> anyhow::Result<()> {
             assert!(page.text_of(".rung.verdict-error[data-lock=v5]").await?.contains(expected));
             for mishap in page.find_all(By::Css("[data-mishap]")).await? {
                 mishap.click().await?;
-                ensure_in_viewport(
-                    page,
-                    &["h1", ".rung.verdict-error", "[data-lock=fenced]", ".ladder-axis text"],
-                    &appearance.name(),
-                )
-                .await?;
+                ensure_in_viewport(page, &["h1", ".ladder-repair", "[data-lock=v2]"], &appearance.name()).await?;
+                if appearance.size != Size::Phone {
+                    ensure_in_viewport(page, &["[data-lock=none]"], &appearance.name()).await?;
+                }
             }
             page.ensure_no_overflow().await?;
             if appearance.size == Size::Phone {

@@ -9,19 +9,21 @@
 mod outcome;
 pub use outcome::ResultMark;
 
+mod plot;
+mod sketch;
 mod strip;
 mod svg;
 mod text;
 
-use std::collections::BTreeSet;
-
 use locklab_checker::{Property, Report};
 use locklab_history::History;
-use locklab_history::time::Time;
-use locklab_history::wire::ClientId;
+use locklab_history::time::{Span, Time};
+
 use locklab_i18n::Text;
 
+use self::sketch::Item;
 use self::strip::Segment;
+use crate::{BarKind, Highlight};
 
 /// The runs of one scenario with several locks.
 #[derive(Clone, Debug, Default)]
@@ -39,13 +41,15 @@ pub struct LadderRow {
     pub mark: ResultMark,
     /// What happened to the data, and who was kept waiting.
     pub outcome: Text,
-    /// The longest wait for the lock, as a clause, if there was one worth mentioning.
-    pub wait: Option<Text>,
+    /// Whether the run had damage or a stuck lock. A lock can also fail without either.
+    pub is_harmed: bool,
+    /// The length of the longest wait for the lock.
+    pub longest_wait: Span,
     clients: Vec<String>,
     strip: Vec<Segment>,
     end: Time,
-    /// The times at which a lock expired.
-    expiries: BTreeSet<Time>,
+    /// What an image shows. Text has room only for the `strip`.
+    items: Vec<Item>,
     /// Readers, and the holders of different keys, may be in their critical sections together.
     is_overlap_a_violation: bool,
 }
@@ -53,20 +57,17 @@ pub struct LadderRow {
 impl LadderRow {
     /// Creates the row of a checked run.
     pub fn new(name: String, history: &History, report: &Report) -> LadderRow {
-        let scene = crate::scene(history, Vec::new());
+        let scene = crate::scene(history, Highlight::from_report(report, &history.header));
+        let waits = scene.bars.iter().filter(|bar| bar.kind == BarKind::Waiting);
         LadderRow {
             name,
             mark: report.ending().into(),
             outcome: outcome::describe(history, report, &scene),
-            wait: outcome::worst_wait(&scene),
+            is_harmed: scene.highlights.iter().any(|highlight| highlight.is_harmful),
+            longest_wait: waits.map(|bar| bar.until.time.since(bar.from.time)).max().unwrap_or(Span::ZERO),
             clients: history.header.clients.iter().map(|client| client.name.clone()).collect(),
             strip: strip::segments(&scene),
-            expiries: scene
-                .marks
-                .iter()
-                .filter(|mark| mark.kind == crate::MarkKind::Expired)
-                .map(|mark| mark.at.time)
-                .collect(),
+            items: sketch::sketch(&scene, history, report),
             end: scene.times.last().copied().unwrap_or(Time::START),
             is_overlap_a_violation: report.verdict(Property::MutualExclusion).is_violated(),
         }
@@ -78,17 +79,14 @@ impl LadderRow {
             name,
             mark: ResultMark::Unknown,
             outcome: reason,
-            wait: None,
+            is_harmed: false,
+            longest_wait: Span::ZERO,
             clients: Vec::new(),
             strip: Vec::new(),
-            expiries: BTreeSet::new(),
+            items: Vec::new(),
             end: Time::START,
             is_overlap_a_violation: false,
         }
-    }
-
-    fn client_name(&self, client: ClientId) -> &str {
-        &self.clients[usize::from(client.0)]
     }
 }
 
@@ -102,6 +100,10 @@ impl Ladder {
         }
         let margin = if self.segments().any(Segment::is_open) { last / 4 } else { 0 };
         Time(last + margin)
+    }
+
+    fn items(&self) -> impl Iterator<Item = &Item> {
+        self.rows.iter().flat_map(|row| &row.items)
     }
 
     fn segments(&self) -> impl Iterator<Item = &Segment> {

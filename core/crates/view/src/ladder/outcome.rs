@@ -90,7 +90,7 @@ pub(super) fn describe(history: &History, report: &Report, scene: &Scene) -> Tex
 }
 
 /// Describes a wait that never ended, or else the longest.
-pub(super) fn worst_wait(scene: &Scene) -> Option<Text> {
+fn worst_wait(scene: &Scene) -> Option<Text> {
     let length = |bar: &Bar| bar.until.time.since(bar.from.time);
     let waits = scene.bars.iter().filter(|bar| bar.kind == BarKind::Waiting);
     let wait = waits.max_by_key(|bar| (bar.open, length(bar)))?;

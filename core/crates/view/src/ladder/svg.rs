@@ -1,40 +1,33 @@
 //! Draws a ladder as SVG. Each row has its name and outcome above its strip. All sizes are in pixels.
 
-use std::ops::Range;
+use std::collections::BTreeMap;
 
-use locklab_history::time::Time;
 use locklab_i18n::{Language, Localize, Text, tr};
 use unicode_width::UnicodeWidthStr;
 
-use super::strip::Segment;
-use super::{Ladder, LadderRow, ResultMark, position, ticks};
+use super::plot::{self, AXIS_HEIGHT, Place, Plot};
+use super::sketch::{Item, Symbol};
+use super::{Ladder, LadderRow, ResultMark};
 use crate::markup::Markup;
-use crate::svg::{Theme, client_class};
+use crate::svg::shapes::{self, ResultShape};
+use crate::svg::{Theme, text_width};
 use crate::wrap::wrap;
-use crate::{Figure, Sheet};
+use crate::{Figure, MarkKind, Sheet};
 
 const FILE_WIDTH: usize = 880;
-/// A fluid picture is laid out for this width, about that on a phone.
-const FLUID_WIDTH: usize = 400;
-const MARGIN: usize = 12;
-const LINE_HEIGHT: usize = 18;
-const CHARACTER_WIDTH: usize = 7;
-const STRIP_HEIGHT: usize = 24;
-const ROW_GAP: usize = 12;
-const MIN_SEGMENT_WIDTH: usize = 3;
-const TICK_SPACING: usize = 70;
-/// The most clients that an overlap shows, one above the other.
-const MAX_STACKED: usize = 4;
+const MARGIN: i64 = 12;
+const LINE_HEIGHT: i64 = 18;
+const CHARACTER_WIDTH: i64 = 7;
+const ROW_GAP: i64 = 8;
+/// The size of a symbol in the legend.
+const SAMPLE_SIZE: i64 = 20;
 
 struct Canvas {
     out: Markup,
     language: Language,
-    width: usize,
-    end: Time,
+    width: i64,
     /// The bottom edge of what has been drawn.
-    y: usize,
-    /// Whether horizontal lengths are percentages, so that the picture takes the width that it is given.
-    is_fluid: bool,
+    y: i64,
 }
 
 impl Ladder {
@@ -51,29 +44,49 @@ impl Ladder {
         sheet.svg()
     }
 
-    /// Renders each row's strip, and last the axis, as images of any width. The page adds the words.
-    pub fn strips(&self, language: Language) -> Vec<String> {
-        let draw = |row: Option<&LadderRow>| {
-            let mut canvas =
-                Canvas { out: Markup::default(), language, width: FLUID_WIDTH, end: self.end(), y: 2, is_fluid: true };
-            canvas.out.open("svg", &[("class", &"ladder"), ("height", &(STRIP_HEIGHT + 10)), ("aria-hidden", &true)]);
-            match row {
-                Some(row) => canvas.strip(row),
-                None => canvas.axis(),
-            }
-            canvas.out.finish()
-        };
-        self.rows.iter().map(Some).chain([None]).map(draw).collect()
+    /// Renders each row's strip, and last the axis, as images that are laid out for `width` pixels and scale to their
+    /// container. The page adds the names and outcomes.
+    pub fn strips(&self, language: Language, width: i64) -> Vec<String> {
+        let plot = Plot::new(self, language, width);
+        let prefix = format!("strips-{width}-");
+        let rows = self.rows.iter().map(|row| image(width, plot.row_height(), |out| plot.row(out, row, &prefix)));
+        let axis = image(width, AXIS_HEIGHT, |out| {
+            shapes::hatch_pattern(out, &prefix);
+            plot.axis(out);
+        });
+        rows.chain([axis]).collect()
+    }
+
+    /// Returns an image and a name for each symbol that the strips use.
+    pub fn symbols(&self) -> Vec<(String, Text)> {
+        let entries = self.samples().into_iter();
+        entries.map(|(item, name)| (image(SAMPLE_SIZE, SAMPLE_SIZE, |out| sample(out, item)), name)).collect()
+    }
+
+    /// Returns the first item of each symbol in the legend, with the symbol's name.
+    fn samples(&self) -> Vec<(&Item, Text)> {
+        let mut first = BTreeMap::new();
+        for item in self.items() {
+            first.entry(item.symbol).or_insert(item);
+        }
+        first.into_values().filter_map(|item| Some((item, symbol_name(item.symbol)?))).collect()
     }
 
     /// Renders an image of `width` pixels, at least 200, for a page that has the style sheet of the timelines.
     pub fn figure(&self, language: Language, width: usize) -> Figure {
-        let mut canvas = Canvas { out: Markup::default(), language, width, end: self.end(), y: 0, is_fluid: false };
-        self.rows.iter().for_each(|row| canvas.row(row));
-        canvas.axis();
-        let legend =
-            tr!("Bar: critical section. Pale: paused. Line: expiry. Red frame: concurrent holders. Dots: waiting.");
-        canvas.paragraph("note plain", legend.in_language(language));
+        let mut canvas = Canvas { out: Markup::default(), language, width: width as i64, y: 0 };
+        let plot = Plot::new(self, language, canvas.width - 2 * MARGIN);
+        let prefix = format!("ladder-{width}-");
+        shapes::hatch_pattern(&mut canvas.out, &prefix);
+        for row in &self.rows {
+            canvas.heading(row);
+            canvas.y += ROW_GAP;
+            canvas.insert(MARGIN, |out| plot.row(out, row, &prefix));
+            canvas.y += plot.row_height() + ROW_GAP;
+        }
+        canvas.insert(MARGIN, |out| plot.axis(out));
+        canvas.y += AXIS_HEIGHT + ROW_GAP;
+        canvas.legend(&self.samples());
         let height = canvas.y + MARGIN;
 
         let mut out = Markup::default();
@@ -83,40 +96,18 @@ impl Ladder {
             &[("class", &"locklab ladder"), ("viewBox", &view_box), ("width", &width), ("height", &height)],
         );
         out.raw(&canvas.out.finish());
-        Figure { heading: String::new(), svg: out.finish(), height: height as i64 }
+        Figure { heading: String::new(), svg: out.finish(), height }
     }
 }
 
 impl Canvas {
-    fn row(&mut self, row: &LadderRow) {
-        self.heading(row);
-        self.y += 6;
-        self.strip(row);
-    }
-
-    fn strip(&mut self, row: &LadderRow) {
-        self.rectangle("track", MARGIN..self.width - MARGIN, self.y, STRIP_HEIGHT);
-        row.strip.iter().for_each(|segment| self.segment(segment));
-        for overlap in row.strip.iter().filter(|segment| segment.inside.len() > 1 && row.is_overlap_a_violation) {
-            self.rectangle("conflict", self.extent(overlap), self.y - 1, STRIP_HEIGHT + 2);
-        }
-        for time in row.expiries.range(..=self.end) {
-            let (x, top, bottom) = (self.length(self.x(*time)), self.y - 2, self.y + STRIP_HEIGHT + 2);
-            self.out.leaf("line", &[("class", &"expiry"), ("x1", &x), ("x2", &x), ("y1", &top), ("y2", &bottom)]);
-        }
-        for stay in row.strip.chunk_by(|left, right| left.inside == right.inside && left.until == right.from) {
-            self.label(row, stay);
-        }
-        self.y += STRIP_HEIGHT + ROW_GAP;
-    }
-
     /// Writes the name and the outcome, on one line if they fit.
     fn heading(&mut self, row: &LadderRow) {
         let outcome = format!("{} {}", row.mark.symbol(), row.outcome.in_language(self.language));
         let class = match row.mark {
-            ResultMark::Passed => "outcome passed",
-            ResultMark::Risky | ResultMark::Unknown => "outcome fault",
-            ResultMark::Failed => "outcome broken",
+            ResultMark::Passed => "outcome saved",
+            ResultMark::Failed if row.is_harmed => "outcome broken",
+            ResultMark::Failed | ResultMark::Risky | ResultMark::Unknown => "outcome fault",
         };
         self.paragraph("name", &row.name);
         if row.name.width() + outcome.width() + 4 > self.columns() {
@@ -126,48 +117,28 @@ impl Canvas {
         self.out.text("text", &[("class", &class), ("x", &right), ("y", &self.y), ("text-anchor", &"end")], &outcome);
     }
 
-    fn segment(&mut self, segment: &Segment) {
-        let Range { start: left, end: right } = self.extent(segment);
-        let shown = &segment.inside[..segment.inside.len().min(MAX_STACKED)];
-        for (index, client) in shown.iter().enumerate() {
-            let height = STRIP_HEIGHT / shown.len();
-            let state = if segment.paused.contains(client) { "section stopped" } else { "section" };
-            let class = format!("{state} {}", client_class(client.0.into()));
-            self.rectangle(&class, left..right, self.y + index * height, height);
-        }
-        if let Some(client) = segment.waiting.filter(|_| segment.from < segment.until) {
-            let class = format!("waiting {}", client_class(client.0.into()));
-            let y = self.y + STRIP_HEIGHT + 5;
-            let [left, right] = [left, right].map(|x| self.length(x));
-            self.out.leaf("line", &[("class", &class), ("x1", &left), ("x2", &right), ("y1", &y), ("y2", &y)]);
-        }
-    }
-
-    /// Names the clients of consecutive segments that all have the same ones, if there is room.
-    fn label(&mut self, row: &LadderRow, stay: &[Segment]) {
-        let Some(first) = stay.iter().find(|segment| segment.from < segment.until) else { return };
-        let left = self.x(first.from) + 4;
-        let room = self.x(stay[stay.len() - 1].until).saturating_sub(left);
-        for (index, client) in first.inside.iter().enumerate().filter(|_| first.inside.len() <= 2) {
-            let name = row.client_name(*client);
-            let height = STRIP_HEIGHT / first.inside.len();
-            let y = self.y + index * height + height / 2 + 4;
-            let class = if first.paused.contains(client) { "holder" } else { "holder on-bar" };
-            if name.width() * CHARACTER_WIDTH < room {
-                self.out.text("text", &[("class", &class), ("x", &self.length(left)), ("y", &y)], name);
-            }
-        }
-    }
-
-    fn axis(&mut self) {
-        self.out.open("g", &[("class", &"axis")]);
-        for time in ticks(self.end, self.width / TICK_SPACING) {
-            let x = self.length(self.x(time));
-            self.out.leaf("line", &[("x1", &x), ("x2", &x), ("y1", &self.y), ("y2", &(self.y + 5))]);
-            self.out.text("text", &[("x", &x), ("y", &(self.y + LINE_HEIGHT))], &time.localize(self.language));
-        }
+    /// Draws something whose top left corner is at `x`, below what has been drawn.
+    fn insert(&mut self, x: i64, draw: impl FnOnce(&mut Markup)) {
+        self.out.open("g", &[("transform", &format!("translate({x},{})", self.y))]);
+        draw(&mut self.out);
         self.out.close();
-        self.y += LINE_HEIGHT + 6;
+    }
+
+    fn legend(&mut self, samples: &[(&Item, Text)]) {
+        let mut x = MARGIN;
+        for (item, name) in samples {
+            let name = name.in_language(self.language);
+            let width = SAMPLE_SIZE + text_width(name, 12) + MARGIN;
+            if x + width > self.width {
+                (x, self.y) = (MARGIN, self.y + SAMPLE_SIZE);
+            }
+            self.insert(x, |out| {
+                sample(out, item);
+                out.text("text", &[("class", &"note plain"), ("x", &(SAMPLE_SIZE + 3)), ("y", &14)], name);
+            });
+            x += width;
+        }
+        self.y += SAMPLE_SIZE;
     }
 
     fn paragraph(&mut self, class: &str, text: &str) {
@@ -177,26 +148,44 @@ impl Canvas {
         }
     }
 
-    fn rectangle(&mut self, class: &str, x: Range<usize>, y: usize, height: usize) {
-        let [left, width] = [x.start, x.len()].map(|x| self.length(x));
-        self.out.leaf("rect", &[("class", &class), ("x", &left), ("y", &y), ("width", &width), ("height", &height)]);
-    }
-
-    fn extent(&self, segment: &Segment) -> Range<usize> {
-        let left = self.x(segment.from);
-        left..self.x(segment.until).max(left + MIN_SEGMENT_WIDTH)
-    }
-
-    fn x(&self, time: Time) -> usize {
-        MARGIN + position(time, self.end, self.width - 2 * MARGIN)
-    }
-
-    fn length(&self, pixels: usize) -> String {
-        let hundredths = pixels * 10_000 / self.width;
-        if self.is_fluid { format!("{}.{:02}%", hundredths / 100, hundredths % 100) } else { pixels.to_string() }
-    }
-
     fn columns(&self) -> usize {
-        (self.width - 2 * MARGIN) / CHARACTER_WIDTH
+        ((self.width - 2 * MARGIN) / CHARACTER_WIDTH) as usize
     }
+}
+
+fn image(width: i64, height: i64, draw: impl FnOnce(&mut Markup)) -> String {
+    let mut out = Markup::default();
+    out.open("svg", &[("class", &"ladder"), ("viewBox", &format!("0 0 {width} {height}")), ("aria-hidden", &true)]);
+    draw(&mut out);
+    out.finish()
+}
+
+fn sample(out: &mut Markup, item: &Item) {
+    let middle = SAMPLE_SIZE / 2;
+    let start = if matches!(item.symbol, Symbol::Mark(_) | Symbol::Release | Symbol::Result(_)) { middle } else { 2 };
+    let place = Place { x: start..SAMPLE_SIZE - 2, y: middle, radius: 5, key_bottom: 4, bottom: middle + 5 };
+    plot::symbol(out, item, &place, "");
+}
+
+/// Returns a symbol's name in the legend, or `None` if its own label explains it.
+fn symbol_name(symbol: Symbol) -> Option<Text> {
+    Some(match symbol {
+        Symbol::Lease => tr!("owns the key"),
+        Symbol::Stuck => tr!("legend" => "stuck"),
+        Symbol::Work => tr!("working"),
+        Symbol::Waiting => tr!("waiting"),
+        Symbol::Overlap => tr!("two holders"),
+        Symbol::Release => tr!("late release"),
+        Symbol::Mark(MarkKind::Renewed) => tr!("renewed"),
+        Symbol::Mark(MarkKind::Expired) => tr!("lock expires"),
+        Symbol::Mark(MarkKind::Removed) => tr!("key deleted"),
+        Symbol::Mark(MarkKind::Lost) => tr!("lock lost"),
+        Symbol::Mark(MarkKind::Fault) => tr!("legend" => "fault"),
+        Symbol::Result(ResultShape::Write) => tr!("write"),
+        Symbol::Result(ResultShape::Rejection | ResultShape::Rescue) => tr!("legend" => "rejected"),
+        Symbol::Result(ResultShape::Damage) => tr!("legend" => "damage"),
+        Symbol::Remark | Symbol::Pause | Symbol::Delay | Symbol::Mark(_) | Symbol::Result(ResultShape::Read) => {
+            return None;
+        }
+    })
 }

@@ -37,14 +37,14 @@ impl Ladder {
             let mut first = line(0, &format!("{:left$}", row.name), Style::Heading);
             first.fragments.extend(strip(row, end, length));
             let mut parts = wrap(&outcome(row), room, room - GAP).into_iter();
-            let start = line(GAP, &parts.next().unwrap_or_default(), style(row.mark));
+            let start = line(GAP, &parts.next().unwrap_or_default(), style(row));
             if is_beside {
                 first.fragments.extend(start.fragments);
                 lines.push(first);
             } else {
                 lines.extend([first, start]);
             }
-            lines.extend(parts.map(|part| line(indent + GAP, &part, style(row.mark))));
+            lines.extend(parts.map(|part| line(indent + GAP, &part, style(row))));
         }
         let legend = wrap(self.legend(length).in_language(language), width, width);
         lines.extend(legend.iter().map(|part| line(0, part, Style::Faint)));
@@ -93,7 +93,7 @@ fn strip(row: &LadderRow, end: Time, length: usize) -> Vec<Fragment> {
         let style = match segment.map(|segment| &segment.inside[..]) {
             None | Some([]) => Style::Faint,
             Some([client]) => Style::Client(*client),
-            Some(_) if row.is_overlap_a_violation => Style::Violation,
+            Some(_) if row.is_overlap_a_violation && row.is_harmed => Style::Violation,
             Some(_) => Style::Plain,
         };
         Fragment { text: segment.map_or(' ', |segment| symbol(row, segment)).to_string(), style }
@@ -128,11 +128,11 @@ fn axis(end: Time, length: usize, language: Language) -> String {
     axis
 }
 
-fn style(mark: ResultMark) -> Style {
-    match mark {
+fn style(row: &LadderRow) -> Style {
+    match row.mark {
         ResultMark::Passed => Style::Rejected,
-        ResultMark::Risky | ResultMark::Unknown => Style::Fault,
-        ResultMark::Failed => Style::Violation,
+        ResultMark::Failed if row.is_harmed => Style::Violation,
+        ResultMark::Failed | ResultMark::Risky | ResultMark::Unknown => Style::Fault,
     }
 }
 

@@ -117,6 +117,11 @@ impl Scene {
             || self.folds.iter().any(|fold| fold.client == lane)
     }
 
+    /// Returns whether a client ever enters a critical section. If not, only its work shows what it does.
+    pub(crate) fn has_sections(&self, lane: LaneId) -> bool {
+        self.bars.iter().any(|bar| bar.lane == lane && bar.kind == BarKind::Section)
+    }
+
     /// Returns the pause from which the client of `mark` has just woken: less than a tenth of its length ago.
     pub(crate) fn pause_before(&self, mark: &Mark) -> Option<&Bar> {
         self.bars.iter().find(|bar| {

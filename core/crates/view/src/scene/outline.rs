@@ -36,7 +36,7 @@ impl Builder<'_> {
         outline.omitted.extend((0..self.scene.folds.len() as u32).map(Element::Fold));
         for (element, bar) in (0..).map(Element::Bar).zip(&self.scene.bars) {
             outline.labels.extend(self.bar_label(bar).map(|label| (element, label)));
-            if matches!(bar.kind, BarKind::Work | BarKind::ClockOffset) {
+            if bar.kind == BarKind::ClockOffset || (bar.kind == BarKind::Work && self.scene.has_sections(bar.lane)) {
                 outline.omitted.insert(element);
             }
         }

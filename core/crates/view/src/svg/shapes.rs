@@ -6,7 +6,7 @@ use crate::MarkKind;
 use crate::markup::Markup;
 
 /// What came of a request to a resource.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum ResultShape {
     Read,
     Write,
@@ -45,7 +45,7 @@ pub(crate) fn mark(out: &mut Markup, kind: MarkKind, x: i64, y: i64, top: i64, b
         MarkKind::Renewed => path("line", format!("M{},{} l3,4 l6,-8", x - 4, y + 1)),
         MarkKind::Expired => path("line", format!("M{x},{top} V{bottom}")),
         MarkKind::Removed => path("line", format!("M{x},{top} V{bottom} {}", cross(x, y, 8))),
-        MarkKind::Lost => path("line", format!("M{x},{top} l-3,6 l6,6 l-6,6 l3,6")),
+        MarkKind::Lost => path("line", format!("M{x},{top} l-3,{0} l6,{0} l-6,{0} l3,{0}", (bottom - top + 2) / 4)),
         MarkKind::Fault => path("", format!("M{},{} l-6,8 h4 l-3,8 l9,-10 h-5 l4,-6 Z", x + 2, y - 8)),
         MarkKind::Recovery => out.leaf("circle", &[("cx", &x), ("cy", &y), ("r", &4)]),
         MarkKind::ClockFault => {
