@@ -157,7 +157,7 @@ messages! {
 
     // Game
     game: msg!("Break this lock"),
-    game_intro: msg!("You are the scheduler. Step, pause and crash two clients until their lock fails, and then repair it."),
+    game_intro: msg!("You are the scheduler. Step, stall and crash two clients until their lock fails, and then repair it."),
     choose_level: msg!("Choose a level"),
     all_levels: msg!("← All levels"),
     solved: msg!("solved"),
@@ -171,6 +171,7 @@ messages! {
     unbreakable_correct: msg!("✓ Right, it cannot be done."),
     unbreakable_incorrect: msg!("It can be done. Keep trying."),
     pick_repair: msg!("Pick a repair:"),
+    repair_beaten: msg!("You chose the usual repair, and your attack has already found its flaw. Take it to the next level."),
     open_as_timeline: msg!("Open as a timeline"),
     skip_level: msg!("Skip →"),
     next_level: msg!("Continue →"),

@@ -76,6 +76,11 @@ pub fn focus(id: &str) -> bool {
     by_id(id).is_some_and(|element| element.focus().is_ok())
 }
 
+/// Returns whether the focus is on an element. It falls to the body when its element is removed.
+pub fn has_focus() -> bool {
+    document().active_element().is_some_and(|active| active.tag_name() != "BODY")
+}
+
 fn select(selector: &str) -> Option<Element> {
     document().query_selector(selector).ok()?
 }

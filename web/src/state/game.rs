@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use locklab_core::api::Error;
-use locklab_core::teach::game::{Level, Move, Play};
+use locklab_core::teach::game::{Level, Move, Play, RepairedRun};
 use locklab_core::tr;
 
 use super::{RunSource, State, View};
@@ -18,8 +18,8 @@ pub struct Game {
     pub hints_shown: usize,
     /// Whether the learner has declared the level unbreakable since the last move.
     pub declared_unbreakable: bool,
-    /// The index of the repair that is shown.
-    pub repair: Option<usize>,
+    /// The repair that is shown, with its run.
+    pub repair: Option<Rc<RepairedRun>>,
     /// The names of the solved levels.
     pub solved: BTreeSet<String>,
     /// For each level, the last moves that were made in this tab from time zero.
@@ -94,7 +94,9 @@ impl State {
             GameAction::Restart => game.show(Some(Play::new(play.level))),
             GameAction::Hint => game.hints_shown += 1,
             GameAction::DeclareUnbreakable => game.declared_unbreakable = true,
-            GameAction::Repair(index) => game.repair = Some(index),
+            GameAction::Repair(index) => {
+                game.repair = play.level.repairs.get(index).map(|repair| Rc::new(repair.run(&play)))
+            }
             GameAction::OpenTimeline => return self.open_play(&play),
         }
         if game.is_finished() && !game.is_borrowed() {
@@ -116,8 +118,7 @@ impl State {
     }
 
     fn open_play(self, play: &Play) -> State {
-        let repair = self.game.repair.map(|index| &play.level.repairs[index]);
-        let scenario = repair.map_or_else(|| play.scenario(), |repair| repair.run(play).scenario);
+        let scenario = self.game.repair.as_ref().map_or_else(|| play.scenario(), |run| run.scenario.clone());
         let source = RunSource::from_text(&scenario.name, &scenario.to_toml());
         State { view: View::Run, compared: Vec::new(), ..self }.load(Ok(source))
     }

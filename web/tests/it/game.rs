@@ -53,7 +53,7 @@ fn an_unbreakable_level_has_the_same_controls_until_it_is_declared() {
 
 #[test]
 fn a_repair_shows_its_result_and_opens_as_a_timeline() {
-    let won = play(open("game/v1").apply(Action::Project(Picture::Timeline)), "s0c0s1");
+    let won = play(open("game/v1").apply(Action::Project(Picture::Timeline)), "s0s0c0s1");
     assert!(won.projected.is_some());
     for (index, result, lock) in [(0, "still works", "setnx-del"), (1, "no longer", "setnx-expire")] {
         let repaired = won.apply(Action::Game(GameAction::Repair(index)));
@@ -64,8 +64,14 @@ fn a_repair_shows_its_result_and_opens_as_a_timeline() {
 }
 
 #[test]
+fn an_attack_that_beats_the_usual_repair_leads_on_to_the_next_level() {
+    let html = render(play(open("game/v1"), "s0c0s1").apply(Action::Game(GameAction::Repair(1))));
+    assert!(html.contains("beats this repair too") && html.contains("next-level primary"));
+}
+
+#[test]
 fn a_link_with_impossible_moves_says_so_and_starts_the_level() {
-    for moves in ["c0", "s9", "s0f0", "s0b7", "s", "fault=1", &format!("s0{}", "p0r0".repeat(500))] {
+    for moves in ["c0", "s9", "s0f0", "s0b7", "s", "fault=1", &format!("s0{}", "w".repeat(500))] {
         let state = open(&format!("game/v1/{moves}"));
         assert!(state.error.is_some() && state.route().unwrap() == "game/v1", "{moves}");
     }

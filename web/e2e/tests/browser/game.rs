@@ -2,6 +2,7 @@
 
 use locklab_core::teach::game::{LEVELS, Level};
 use locklab_e2e::{Appearance, Page, Size, visit};
+use thirtyfour::Key;
 
 use crate::accessibility::ensure_accessible;
 use crate::workbench::ensure_in_viewport;
@@ -9,10 +10,10 @@ use crate::workbench::ensure_in_viewport;
 async fn win(page: &Page<'_>, level: &Level) -> anyhow::Result<()> {
     let Some(moves) = level.solution() else {
         page.click("[data-move=s0]").await?;
-        return page.click(".declare-unbreakable:enabled").await;
+        return page.click(".declare-unbreakable[aria-disabled=false]").await;
     };
     for next in moves {
-        page.click(&format!("[data-move={next}]:enabled")).await?;
+        page.click(&format!("[data-move={next}][aria-disabled=false]")).await?;
     }
     Ok(())
 }
@@ -22,7 +23,7 @@ pub async fn win_every_level(page: &Page<'_>) -> anyhow::Result<()> {
     page.click("a[href='#game']").await?;
     page.click(".game .course a").await?;
     for level in &LEVELS {
-        page.element(".level .undo:disabled ~ .hint").await?;
+        page.element(".level .undo[aria-disabled=true] ~ .hint").await?;
         win(page, level).await?;
         assert!(page.text_of(".level-result").await?.starts_with('✓'), "{}", level.name);
         if !level.repairs.is_empty() {
@@ -35,6 +36,39 @@ pub async fn win_every_level(page: &Page<'_>) -> anyhow::Result<()> {
     page.refresh().await?;
     assert_eq!(page.text_of(".game .course").await?.matches("✓ solved").count(), LEVELS.len());
     Ok(())
+}
+
+/// Makes moves with the keyboard. After each, the focus must be on the same button or on the result.
+async fn press(page: &Page<'_>, moves: &[&str]) -> anyhow::Result<()> {
+    for next in moves {
+        let button = page.element(&format!("[data-move={next}][aria-disabled=false]")).await?;
+        button.send_keys(Key::Enter).await?;
+        let focused = page.element(".level :focus").await?;
+        assert!(focused == button || focused.id().await?.as_deref() == Some("level-result"), "{next}");
+    }
+    Ok(())
+}
+
+#[test]
+fn a_level_obeys_the_keyboard_and_keeps_its_focus() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        page.open("?lang=en#game/v1").await?;
+        press(page, &["s0", "c0", "s1"]).await?;
+        page.element(".level-result:focus").await?;
+        page.action_chain().send_keys(Key::Tab + Key::Tab + Key::Enter).perform().await?;
+        assert!(page.text_of(".repaired figcaption").await?.contains("beats this repair too"));
+        page.element(".next-level.primary[href='#game/v2']").await?.send_keys(Key::Enter).await?;
+        page.element("[data-move=s0]:focus").await?;
+
+        page.open("?lang=en#game/v5").await?;
+        page.element(".watchdog").await?;
+        press(page, &["s0", "s0", "w", "w", "w", "s1"]).await?;
+        assert!(page.text_of(".remark").await?.contains("its watchdog renews"));
+        assert!(page.text_of(".box [aria-current]").await?.contains("stock = n - 1"));
+        press(page, &["p0", "w", "w", "w", "s1", "s1", "s1", "r0", "s0"]).await?;
+        page.element(".level-result:focus").await?;
+        page.ensure_clean_console().await
+    })
 }
 
 #[test]

@@ -4,22 +4,25 @@ use std::rc::Rc;
 
 use locklab_core::history::Machine;
 use locklab_core::i18n::{Language, Localize, Text};
-use locklab_core::teach::game::{ListedLine, Move, Play};
-use locklab_core::tr;
+use locklab_core::teach::game::{ListedLine, Move, Play, Verb, Watchdog};
 use locklab_core::view::svg::tone_class;
 use locklab_core::view::{self, BarKind, Card, CardRow, Diagram, Element, Scene, Tone};
-use yew::{Callback, Html, Properties, classes, component, html, use_effect_with, use_memo};
+use locklab_core::{ClientId, tr};
+use yew::{Callback, Html, Properties, classes, component, hook, html, use_effect_with, use_memo, use_mut_ref};
 
 use crate::browser::dom;
 use crate::state::{Action, GameAction};
 
 /// The number of recent events that the board describes.
 const NEWS: usize = 3;
+/// The id of the card that ends a level.
+pub const RESULT_ID: &str = "level-result";
 
 #[derive(PartialEq, Properties)]
 pub struct BoardProperties {
     pub language: Language,
     pub play: Rc<Play>,
+    pub is_finished: bool,
     pub dispatch: Callback<Action>,
     /// The buttons beside the clock.
     pub children: Html,
@@ -42,7 +45,7 @@ impl Position {
         Position {
             cards: Diagram { header: &finished.header, scene, snapshot, step: None, focus: &[], max_records }.tiers(),
             scene: view::scene(&play.history(), Vec::new()),
-            moves: play.controls().into_iter().map(|next| (next, play.after(next).is_some())).collect(),
+            moves: play.controls().into_iter().map(|next| (next, play.allows(next))).collect(),
         }
     }
 }
@@ -51,9 +54,9 @@ impl Position {
 pub fn Board(properties: &BoardProperties) -> Html {
     let BoardProperties { language, play, children, .. } = properties;
     let position = use_memo(play.clone(), Position::new);
-    use_effect_with(play.is_won(), |_| dom::reveal(".level-result"));
+    use_focus(properties.is_finished);
     let [servers, clients, data] = &position.cards;
-    let rule = tr!("Once started, a client runs whenever time passes, unless you pause it.");
+    let rule = tr!("A client moves only when you step it. A step takes up to a second.");
     let card = |card| machine(card, &position, properties);
     html! {
         <>
@@ -79,6 +82,28 @@ pub fn Board(properties: &BoardProperties) -> Html {
     }
 }
 
+/// Moves the focus to the result when that replaces the moves, and back when it goes. In between, the focus stays on
+/// the last button, which is why a level's buttons are `aria-disabled` and never `disabled`.
+#[hook]
+fn use_focus(is_finished: bool) {
+    let previous = use_mut_ref(|| is_finished);
+    use_effect_with(is_finished, move |_| {
+        let was_finished = previous.replace(is_finished);
+        if is_finished {
+            dom::reveal(".level-result");
+        }
+        if is_finished && !was_finished {
+            dom::focus(RESULT_ID);
+        } else if was_finished && !dom::has_focus() {
+            dom::focus(&button_id(Move::On(Verb::Step, 0)));
+        }
+    });
+}
+
+fn button_id(next: Move) -> String {
+    format!("move-{next}")
+}
+
 fn machine(card: &Card, position: &Position, properties: &BoardProperties) -> Html {
     let (language, client) = (properties.language, card.machine.client());
     let name = card.name.in_language(language).to_owned();
@@ -87,7 +112,7 @@ fn machine(card: &Card, position: &Position, properties: &BoardProperties) -> Ht
             role="group" aria-label={name.clone()}>
             <div class="box-state"><b>{ name }</b>{ for card.rows.iter().map(|row| state(row, language)) }</div>
             if let Some(client) = client {
-                <ol>{ for properties.play.listing(client).iter().map(|each| line(each, &position.scene, language)) }</ol>
+                { code(&properties.play, client, &position.scene, language) }
             }
             <div class="moves">{ buttons(Some(card.machine), position, properties) }</div>
         </div>
@@ -109,10 +134,36 @@ fn state(row: &CardRow, language: Language) -> Html {
     }
 }
 
+fn code(play: &Play, client: ClientId, scene: &Scene, language: Language) -> Html {
+    let listing = play.listing(client);
+    let is_frozen = play.snapshot().paused_since(client).is_some();
+    html! {
+        <>
+            <ol>{ for listing.lines.iter().map(|each| line(each, scene, language)) }</ol>
+            { listing.watchdog.map(|timer| watchdog(&timer, is_frozen, scene, language)) }
+        </>
+    }
+}
+
+fn watchdog(timer: &Watchdog, is_frozen: bool, scene: &Scene, language: Language) -> Html {
+    let label =
+        if is_frozen { tr!("Watchdog: frozen too") } else { tr!("Watchdog: every {interval}", interval = timer.every) };
+    html! {
+        <div class={classes!("watchdog", is_frozen.then_some("frozen"))}>
+            <small>{ label.in_language(language).to_owned() }</small>
+            <ol>{ line(&timer.line, scene, language) }</ol>
+        </div>
+    }
+}
+
 fn line(line: &ListedLine, scene: &Scene, language: Language) -> Html {
-    let reply = line.sent.and_then(|event| {
-        let Element::Exchange(index) = scene.owners[event] else { return None };
-        let exchange = &scene.exchanges[index as usize];
+    // The scene folds repetitions, which have the same reply as the exchange before them.
+    let reply = line.sent.iter().rev().find_map(|&event| {
+        let exchange = match scene.owners[event] {
+            Element::Exchange(index) => &scene.exchanges[index as usize],
+            Element::Mark(index) => return Some(&scene.marks[index as usize].label),
+            _ => return None,
+        };
         Some(match (exchange.fan, &exchange.reply) {
             (Some(fan), _) => &scene.fans[fan as usize].count,
             (None, Some(reply)) if exchange.is_command() => reply,
@@ -132,7 +183,7 @@ fn line(line: &ListedLine, scene: &Scene, language: Language) -> Html {
 fn buttons(machine: Option<Machine>, position: &Position, properties: &BoardProperties) -> Html {
     html! {
         for (next, can_act) in position.moves.iter().copied().filter(|(next, _)| next.machine() == machine) {
-            <button type="button" data-move={next.to_string()} disabled={!can_act}
+            <button type="button" id={button_id(next)} data-move={next.to_string()} aria-disabled={(!can_act).to_string()}
                 onclick={properties.dispatch.reform(move |_| Action::Game(GameAction::Move(next)))}>
                 { next.label().in_language(properties.language) }
             </button>

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use locklab_core::teach::game::{Play, RepairResult};
 use yew::{Callback, Html, classes, html};
 
-use super::board::Board;
+use super::board::{Board, RESULT_ID};
 use super::picture::Pictures;
 use crate::components::copy::CopyLink;
 use crate::components::header::story_url;
@@ -20,11 +20,11 @@ pub fn level(state: &State, play: &Rc<Play>, dispatch: &Callback<Action>) -> Htm
     let has_moves = !play.moves().is_empty();
     let heading = if state.projected.is_some() { "h1" } else { "h2" };
     let button = |class: &'static str, label: &'static str, action, is_enabled: bool| {
-        let onclick = dispatch.reform(move |_| Action::Game(action));
-        html! { <button type="button" {class} disabled={!is_enabled} {onclick}>{ label }</button> }
+        let onclick = is_enabled.then(|| dispatch.reform(move |_| Action::Game(action)));
+        html! { <button type="button" {class} aria-disabled={(!is_enabled).to_string()} {onclick}>{ label }</button> }
     };
     html! {
-        <main key="level" class={classes!("level", game.repair.map(|_| "has-repair"))}>
+        <main key="level" class={classes!("level", game.repair.as_ref().map(|_| "has-repair"))}>
             <div class="lesson-nav">
                 <a class="all-lessons" href="#game">{ messages.all_levels }</a>
                 <span class="level-tools">
@@ -40,7 +40,7 @@ pub fn level(state: &State, play: &Rc<Play>, dispatch: &Callback<Action>) -> Htm
                 <p class="goal"><b>{ messages.goal }</b>{ " " }{ level.task.in_language(language) }</p>
                 <p class="muted">{ text(level.description.in_language(language)) }</p>
             </section>
-            <Board {language} play={play.clone()} {dispatch}>
+            <Board {language} play={play.clone()} is_finished={game.is_finished()} {dispatch}>
                 { button("undo", messages.undo, GameAction::Undo, has_moves) }
                 { button("restart", messages.start_again, GameAction::Restart, has_moves) }
                 if !game.is_finished() {
@@ -57,11 +57,14 @@ pub fn level(state: &State, play: &Rc<Play>, dispatch: &Callback<Action>) -> Htm
                 } else if game.declared_unbreakable {
                     <p>{ messages.unbreakable_incorrect }</p>
                 }
+                if let Some(remark) = play.remark().filter(|_| !game.is_finished()) {
+                    <p class="remark">{ remark.in_language(language).to_owned() }</p>
+                }
                 if let Some(hint) = level.hints.iter().take(game.hints_shown).next_back().filter(|_| !game.is_finished()) {
                     <p class="hint-text">{ text(hint.in_language(language)) }</p>
                 }
             </div>
-            <Pictures {language} theme={state.theme} play={play.clone()} repair={game.repair} />
+            <Pictures {language} theme={state.theme} play={play.clone()} repair={game.repair.clone()} />
         </main>
     }
 }
@@ -73,17 +76,19 @@ fn result(state: &State, play: &Play, dispatch: &Callback<Action>) -> Html {
         (true, true) => messages.they_broke_it,
         (false, _) => messages.unbreakable_correct,
     };
-    let repaired = state.game.repair.map(|index| play.level.repairs[index].run(play).result);
-    let is_done = repaired == Some(RepairResult::Stopped) || !play.is_won();
+    let repaired = state.game.repair.as_deref();
+    let outcome = repaired.map(|run| run.result);
+    let is_done = matches!(outcome, Some(RepairResult::Stopped | RepairResult::Beaten)) || !play.is_won();
     html! {
-        <div class="card level-result">
+        <div class="card level-result" id={RESULT_ID} tabindex="-1">
             <p><strong>{ headline }</strong>{ " " }{ text(play.level.conclusion.in_language(language)) }</p>
             <div class="repairs">
                 if play.is_won() {
                     <b>{ messages.pick_repair }</b>
                 }
                 for (index, repair) in play.level.repairs.iter().enumerate() {
-                    <button type="button" class="repair" aria-pressed={(state.game.repair == Some(index)).to_string()}
+                    <button type="button" class="repair"
+                        aria-pressed={repaired.is_some_and(|run| run.repair == repair).to_string()}
                         onclick={dispatch.reform(move |_| Action::Game(GameAction::Repair(index)))}>
                         { repair.label.in_language(language) }
                     </button>
@@ -92,6 +97,9 @@ fn result(state: &State, play: &Play, dispatch: &Callback<Action>) -> Html {
                     { messages.next_level }
                 </a>
             </div>
+            if outcome == Some(RepairResult::Beaten) {
+                <p class="ahead">{ messages.repair_beaten }</p>
+            }
         </div>
     }
 }

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use locklab_core::checker::{Property, check};
 use locklab_core::history::History;
 use locklab_core::i18n::{Language, Text};
-use locklab_core::teach::game::{LEVELS, Play, Repair, RepairResult, RepairedRun};
+use locklab_core::teach::game::{LEVELS, Play, RepairResult, RepairedRun};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
 use locklab_core::view::svg::{Detail, Options, Spacing, StyleSheet, Symbols, Theme, svg_with_axis};
@@ -26,7 +26,16 @@ pub struct PicturesProperties {
     pub language: Language,
     pub theme: Theme,
     pub play: Rc<Play>,
-    pub repair: Option<usize>,
+    pub repair: Option<Rc<RepairedRun>>,
+}
+
+/// How much of a run is drawn.
+#[derive(Clone, Copy)]
+enum Extent {
+    /// The run is still going on.
+    SoFar,
+    /// All of it, with the violations of `goal`. Runs that are compared have the same `end`.
+    Whole { goal: Property, end: Time },
 }
 
 #[component]
@@ -43,30 +52,34 @@ pub fn Pictures(PicturesProperties { language, theme, play, repair }: &PicturesP
         spacing: Spacing::Compact,
         ..Options::default()
     };
-    let (goal, repair) = (play.level.goal, repair.map(|index| &play.level.repairs[index]));
+    let finished = play.finished_history();
+    let histories = [&finished].into_iter().chain(repair.as_ref().map(|run| &run.history));
+    let end = histories.filter_map(|history| history.events.last()).map(|event| event.at).fold(Time::START, Time::max);
+    let whole = Extent::Whole { goal: play.level.goal, end };
     html! {
         <div class="card level-pictures" ref={frame}>
-            if let Some((repair, repaired)) = repair.map(|repair| (repair, repair.run(play))) {
+            if let Some(repaired) = repair {
                 <figure>
                     <figcaption><strong>{ tr!("Before the repair").in_language(*language).to_owned() }</strong></figcaption>
-                    { timeline(&play.finished_history(), Some(goal), &options) }
+                    { timeline(&finished, whole, &options) }
                 </figure>
                 <figure class="repaired">
-                    { caption(repair, &repaired, *language) }
-                    { timeline(&repaired.history, Some(goal), &Options { prefix: "repaired-".into(), ..options }) }
+                    { caption(repaired, *language) }
+                    { timeline(&repaired.history, whole, &Options { prefix: "repaired-".into(), ..options }) }
                 </figure>
             } else if play.is_won() {
-                <figure>{ timeline(&play.finished_history(), Some(goal), &options) }</figure>
+                <figure>{ timeline(&finished, whole, &options) }</figure>
             } else {
-                <figure>{ timeline(&play.history(), None, &options) }</figure>
+                <figure>{ timeline(&play.history(), Extent::SoFar, &options) }</figure>
             }
         </div>
     }
 }
 
-fn caption(repair: &Repair, run: &RepairedRun, language: Language) -> Html {
+fn caption(run: &RepairedRun, language: Language) -> Html {
     let (class, result) = match run.result {
         RepairResult::StillBroken => ("verdict-error", tr!("✕ The same attack still works.")),
+        RepairResult::Beaten => ("verdict-error", tr!("✕ Your attack beats this repair too.")),
         RepairResult::Stopped => ("verdict-ok", tr!("✓ This attack no longer reaches the goal.")),
         RepairResult::Inconclusive => ("verdict-warning", tr!("? Not every move could be repeated in this run.")),
     };
@@ -80,20 +93,25 @@ fn caption(repair: &Repair, run: &RepairedRun, language: Language) -> Html {
     let localize = |text: Text| text.in_language(language).to_owned();
     html! {
         <figcaption {class} aria-live="polite">
-            <strong>{ localize(result) }</strong>{ repair.note.in_language(language) }{ " " }{ others.map(localize) }
+            <strong>{ localize(result) }</strong>{ run.repair.note.in_language(language) }{ " " }{ others.map(localize) }
         </figcaption>
     }
 }
 
-/// Draws a finished run with the violations of its `goal` or, without one, a run that is still going on.
-fn timeline(history: &History, goal: Option<Property>, options: &Options) -> Html {
+fn timeline(history: &History, extent: Extent, options: &Options) -> Html {
     let mut highlights = Highlight::from_report(&check(history), &history.header);
-    highlights.retain(|highlight| highlight.property == Property::MutualExclusion || Some(highlight.property) == goal);
+    highlights.retain(|highlight| {
+        highlight.property == Property::MutualExclusion
+            || matches!(extent, Extent::Whole { goal, .. } if goal == highlight.property)
+    });
     let mut scene = view::scene(history, highlights);
     scene.has_round_times = true;
     scene.bars.iter_mut().filter(|bar| bar.open).for_each(|bar| bar.label = Text::default());
-    let present = goal.is_none().then_some(Point { time: scene.end, event: history.events.len() as u32 - 1 });
-    let end = present.map_or(scene.end, |now| Time((now.time.0 + 1).next_multiple_of(AXIS_STEP.0)));
+    let now = Point { time: scene.end, event: history.events.len() as u32 - 1 };
+    let (present, end) = match extent {
+        Extent::SoFar => (Some(now), Time((now.time.0 + 1).next_multiple_of(AXIS_STEP.0))),
+        Extent::Whole { end, .. } => (None, end),
+    };
     let svg = svg_with_axis(&scene, &Axis::linear(&scene, end, 1), &Options { present, ..options.clone() });
     Html::from_html_unchecked(svg.into())
 }

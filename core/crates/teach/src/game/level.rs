@@ -1,8 +1,6 @@
 //! A level: a shop with two clients, and a property to violate.
 
 use locklab_checker::Property;
-use locklab_history::History;
-use locklab_history::choices::Choices;
 use locklab_i18n::Message;
 use locklab_scenario::{Scenario, set};
 
@@ -13,7 +11,7 @@ const SHOP: &str = r#"title = "Shop"
 [lock]
 kind  = "token-lua"
 ttl   = "6s"
-retry = "2s"
+retry = "1s"
 
 [resource]
 kind    = "stock"
@@ -49,8 +47,7 @@ pub struct Level {
     pub repairs: &'static [Repair],
     /// The changes to the shop, as for `--set`.
     pub(super) settings: &'static [&'static str],
-    /// Whether a pause leaves the client's timers running, as a slow call does.
-    pub(super) pauses_work_only: bool,
+    pub(super) client_moves: &'static [Verb],
     pub(super) server_moves: &'static [Verb],
     /// Winning moves, as [`Move::parse_all`] reads them.
     pub(super) solution: Option<&'static str>,
@@ -76,9 +73,4 @@ impl Level {
 pub(super) fn with_settings(name: &str, text: &str, settings: &[&str]) -> Scenario {
     let text = settings.iter().fold(text.to_owned(), |text, setting| set(&text, setting).expect("a known key"));
     Scenario::parse(name, &text).expect("levels and their repairs are valid scenarios")
-}
-
-pub(super) fn simulate(scenario: &Scenario) -> History {
-    let lock = scenario.lock.spec().expect("levels use built-in locks");
-    locklab_simulator::run(scenario, &lock, Choices::defaults()).expect("moves apply to every lock").history
 }

@@ -8,10 +8,14 @@ use super::{Level, Repair, Verb};
 const BLOCK_FOREVER: Message = msg!("Make a client wait for a lock that will never be free.");
 const SELL_TWICE: Message = msg!("Make both clients sell the last item.");
 const OUTLAST_LEASE: Message =
-    msg!("Pause **A** after its read, and let its lease expire. Step **B** past its write, then resume **A**.");
+    msg!("Step **A** twice, and let its lease expire. Step **B** past its write, then step **A**.");
+
+const BASIC_MOVES: &[Verb] = &[Verb::Step, Verb::Crash];
+/// Until there is a watchdog, freezing a client would be the same as not stepping it.
+const WITH_FREEZE: &[Verb] = &[Verb::Step, Verb::Freeze, Verb::Crash];
 
 const RETRY_FASTER: Repair =
-    Repair::new(msg!("Retry more often"), msg!("A retry changes neither the key nor its owner."), &["retry=1s"]);
+    Repair::new(msg!("Retry more often"), msg!("A retry changes neither the key nor its owner."), &["retry=500ms"]);
 const ADD_REPLICA: Repair = Repair::new(
     msg!("Add a replica"),
     msg!("A replica has the same key, with the same expiry."),
@@ -49,8 +53,8 @@ pub static LEVELS: [Level; 9] = [
         task: BLOCK_FOREVER,
         goal: Property::NoDeadlock,
         hints: [
-            msg!("Who deletes the key if its holder never comes back? A paused client still might."),
-            msg!("Step **A** once and crash it. Then step **B**."),
+            msg!("Who deletes the key if its holder never comes back?"),
+            msg!("Step **A** twice, and crash it in the middle of its sale. Then step **B**."),
         ],
         conclusion: msg!("A crashed client runs no `DEL`, and this key never expires."),
         repairs: &[
@@ -63,9 +67,9 @@ pub static LEVELS: [Level; 9] = [
             ADD_REPLICA,
         ],
         settings: &["lock.kind=setnx-del"],
-        pauses_work_only: false,
+        client_moves: BASIC_MOVES,
         server_moves: &[],
-        solution: Some("s0c0s1"),
+        solution: Some("s0s0c0s1"),
     },
     Level {
         name: "v2",
@@ -88,7 +92,7 @@ pub static LEVELS: [Level; 9] = [
             ),
         ],
         settings: &["lock.kind=setnx-expire"],
-        pauses_work_only: false,
+        client_moves: BASIC_MOVES,
         server_moves: &[],
         solution: Some("s0c0s1"),
     },
@@ -100,7 +104,7 @@ pub static LEVELS: [Level; 9] = [
         goal: Property::NoForeignRelease,
         hints: [
             msg!("Does a client know that its lease has expired? Does `DEL` ask whose key it is?"),
-            msg!("Pause **A** before its `DEL`, and let its lease expire. Step **B** once, then resume **A**."),
+            msg!("Step **A** three times, and let its lease expire. Step **B** once, then step **A**."),
         ],
         conclusion: msg!("`DEL` removes the key, whoever owns it by then."),
         repairs: &[
@@ -112,39 +116,42 @@ pub static LEVELS: [Level; 9] = [
             ADD_REPLICA,
         ],
         settings: &["lock.kind=set-nx-ex", "initial=10"],
-        pauses_work_only: false,
+        client_moves: BASIC_MOVES,
         server_moves: &[],
-        solution: Some("s0s0s0p0wws1r0s0"),
+        solution: Some("s0s0s0wws1s0"),
     },
     Level {
         name: "v4",
         title: msg!("v4: a Lua release"),
-        description: msg!(
-            "A script deletes the key only for its owner. Here a pause is a slow call: the process stays alive."
-        ),
+        description: msg!("The script `@release` deletes the key only for its owner."),
         task: SELL_TWICE,
         goal: Property::NoOversell,
         hints: [msg!("What happens if a sale takes longer than the lease?"), OUTLAST_LEASE],
         conclusion: msg!("The script protects the key. It does not stop the lease from expiring during a sale."),
         repairs: &[USE_REDLOCK, USE_WATCHDOG, ADD_REPLICA],
         settings: &[],
-        pauses_work_only: true,
+        client_moves: BASIC_MOVES,
         server_moves: &[],
-        solution: Some("s0s0p0wwws1s1s1r0s0"),
+        solution: Some("s0s0wwws1s1s1s0"),
     },
     Level {
         name: "v5",
         title: msg!("v5: the watchdog"),
         description: msg!(
-            "A timer in each client renews its lease every 2 s. Here a pause stops the whole process, as garbage collection does."
+            "A watchdog renews the lease of a slow client. You have a new move: *Freeze* stops a whole process, as garbage collection does."
         ),
         task: SELL_TWICE,
         goal: Property::NoOversell,
-        hints: [msg!("Where does the watchdog run?"), OUTLAST_LEASE],
-        conclusion: msg!("A pause stops the watchdog too. No lease can prevent a late write."),
+        hints: [
+            msg!("Where does the watchdog run?"),
+            msg!(
+                "Step **A** twice, freeze it, and let its lease expire. Step **B** past its write, then unfreeze and step **A**."
+            ),
+        ],
+        conclusion: msg!("A frozen process has a frozen watchdog. No lease can prevent a late write."),
         repairs: &[USE_REDLOCK, ADD_REPLICA, USE_FENCING],
         settings: &["lock.kind=watchdog"],
-        pauses_work_only: false,
+        client_moves: WITH_FREEZE,
         server_moves: &[],
         solution: Some("s0s0p0wwws1s1s1r0s0"),
     },
@@ -158,7 +165,7 @@ pub static LEVELS: [Level; 9] = [
         goal: Property::NoOversell,
         hints: [
             msg!("Compare the two servers just after a client has taken the lock."),
-            msg!("Step **A** once, and fail over at once. Then step **B** to its write."),
+            msg!("Step **A** twice, and fail over. Step **B** past its write, then step **A**."),
         ],
         conclusion: msg!("The master answers before it replicates, so a failover can lose a lock."),
         repairs: &[
@@ -171,9 +178,9 @@ pub static LEVELS: [Level; 9] = [
             CHECK_VERSION,
         ],
         settings: &["ttl=2m", "servers.redis=replicated", "servers.lag=3s"],
-        pauses_work_only: false,
+        client_moves: WITH_FREEZE,
         server_moves: &[Verb::FailOver],
-        solution: Some("s0f0s1s1s1"),
+        solution: Some("s0s0f0s1s1s1s0"),
     },
     Level {
         name: "redlock",
@@ -185,7 +192,7 @@ pub static LEVELS: [Level; 9] = [
         goal: Property::NoOversell,
         hints: [
             msg!("How many servers must forget a key before another client gets a majority?"),
-            msg!("Step **A** once, and restart two servers. Then step **B** to its write."),
+            msg!("Step **A** twice, and restart two servers. Step **B** past its write, then step **A**."),
         ],
         conclusion: msg!("A majority helps only while each server keeps the key for the whole TTL."),
         repairs: &[
@@ -198,9 +205,9 @@ pub static LEVELS: [Level; 9] = [
             CHECK_VERSION,
         ],
         settings: &["lock.kind=redlock", "ttl=2m", "servers.redis=independent", "servers.nodes=3"],
-        pauses_work_only: false,
+        client_moves: WITH_FREEZE,
         server_moves: &[Verb::Restart, Verb::JumpClock],
-        solution: Some("s0b0b1s1s1s1"),
+        solution: Some("s0s0b0b1s1s1s1s0"),
     },
     Level {
         name: "fencing",
@@ -216,7 +223,7 @@ pub static LEVELS: [Level; 9] = [
         ),
         repairs: &[],
         settings: &["lock.kind=fenced"],
-        pauses_work_only: false,
+        client_moves: WITH_FREEZE,
         server_moves: &[],
         solution: None,
     },
@@ -248,10 +255,11 @@ pub static LEVELS: [Level; 9] = [
             "resource.name=paid",
             // Marking an order as paid twice is harmless.
             "resource.idempotency_key=true",
+            "operation=order",
             "skip_if_done=true",
             "steps=['lock', '1s', 'read', '1s', 'call', '1s', 'write', '1s', 'unlock']",
         ],
-        pauses_work_only: false,
+        client_moves: WITH_FREEZE,
         server_moves: &[],
         solution: Some("s0s0s0c0wws1s1s1"),
     },

@@ -9,7 +9,7 @@ use locklab_i18n::{Message, msg};
 /// One click. It is written as a letter and the index of its machine: `s0c0w` steps A, crashes it and waits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Move {
-    /// Lets time pass.
+    /// Lets time pass for leases, watchdogs and replicas. No client executes a line.
     Wait,
     /// Acts on the client or the server with this index.
     On(Verb, u8),
@@ -18,11 +18,11 @@ pub enum Move {
 /// What a move does to a machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verb {
-    /// Lets the run go on until the client has executed its next line. The first step starts the client.
+    /// Executes a client's next line. The other client stays where it is.
     Step,
-    /// Pauses a client.
-    Pause,
-    /// Ends that pause.
+    /// Pauses a client's whole process, including its watchdog.
+    Freeze,
+    /// Ends that pause. The client's next line still needs a step.
     Resume,
     /// Crashes a client for good.
     Crash,
@@ -38,8 +38,8 @@ impl Verb {
     /// Each verb with its letter and its label, in declaration order.
     const ALL: [(Verb, char, Message); 7] = [
         (Verb::Step, 's', msg!("move" => "Step")),
-        (Verb::Pause, 'p', msg!("move" => "Pause")),
-        (Verb::Resume, 'r', msg!("move" => "Resume")),
+        (Verb::Freeze, 'p', msg!("move" => "Freeze")),
+        (Verb::Resume, 'r', msg!("move" => "Unfreeze")),
         (Verb::Crash, 'c', msg!("move" => "Crash")),
         (Verb::FailOver, 'f', msg!("move" => "Crash and fail over")),
         (Verb::Restart, 'b', msg!("move" => "Restart")),
@@ -65,7 +65,7 @@ impl Move {
     pub fn machine(self) -> Option<Machine> {
         let Move::On(verb, index) = self else { return None };
         Some(match verb {
-            Verb::Step | Verb::Pause | Verb::Resume | Verb::Crash => Machine::Client(ClientId(index.into())),
+            Verb::Step | Verb::Freeze | Verb::Resume | Verb::Crash => Machine::Client(ClientId(index.into())),
             Verb::FailOver | Verb::Restart | Verb::JumpClock => Machine::Node(NodeId(index)),
         })
     }
