@@ -1,7 +1,5 @@
 //! The comparison matrix.
 
-use std::time::Duration;
-
 use locklab_e2e::{Appearance, By, ElementQueryable, Size, visit};
 
 const RIGHT: &str = "\u{e014}";
@@ -73,9 +71,8 @@ fn cell_details_do_not_cover_other_rows() -> anyhow::Result<()> {
 #[test]
 fn the_small_table_fits_one_screen_with_a_word_in_each_cell() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
-        page.open("#tour/table").await?;
-        let complete = page.query(By::Css(".matrix-card:not(:has(.pending))"));
-        complete.wait(Duration::from_secs(120), Duration::from_millis(200)).first().await?;
+        page.open("#compare").await?;
+        page.element(".matrix-card table").await?.scroll_into_view().await?;
         assert_eq!(page.find_all(By::Css(".cell-word")).await?.len(), 63);
         assert!(page.text_of("[data-cell=token-lua-pause] .cell-word").await?.contains("unsafe"));
         crate::workbench::ensure_in_viewport(page, &[".matrix-card table"], "the small table").await
