@@ -38,9 +38,9 @@ pub enum DesignAction {
 }
 
 impl State {
-    /// Returns the scenario under review: the user's work, or else a sale.
+    /// Returns the scenario under review: the user's work, or else the default task.
     pub fn design_work(&self) -> Work {
-        self.work.clone().unwrap_or_else(|| Work::new(PASTED_SCENARIO_NAME, &Task::Stock.starter()))
+        self.work.clone().unwrap_or_else(|| Work::new(PASTED_SCENARIO_NAME, &Task::default().design().to_toml()))
     }
 
     /// Returns the progress or the result of its review.

@@ -1,5 +1,7 @@
+use locklab_core::history::ClientStep;
 use locklab_core::i18n::Language;
-use locklab_web::{Action, DesignAction, FormEdit, Question, State, Task};
+use locklab_core::scenario::{Starter, step_names};
+use locklab_web::{Action, DesignAction, FormEdit, Input, Program, Question, State, StepEdit, Task};
 
 use crate::render;
 use crate::worker::run_job;
@@ -8,14 +10,32 @@ fn open() -> State {
     State::new(Language::English).apply(Action::Navigate("design".into()))
 }
 
-fn edit(state: &State, edit: FormEdit) -> State {
+pub fn edit(state: &State, edit: FormEdit) -> State {
     state.apply(Action::Design(DesignAction::Edit(edit)))
 }
 
+/// Chooses a task and gives answers, each of which the form must offer.
+pub fn filled_in(task: &str, answers: &[(&'static str, &str)]) -> State {
+    let mut state = edit(&open(), FormEdit::Task(Task::named(task).unwrap()));
+    for (key, value) in answers {
+        assert!(*key == "lock.kind" || answer(&state, key).is_some(), "{key} is not asked");
+        state = edit(&state, FormEdit::Answer(key, value.to_string()));
+        assert_eq!(state.error, None, "{key}");
+    }
+    state
+}
+
 fn questions(state: &State) -> Vec<Question> {
+    Question::all(&state.design_work().scenario().unwrap())
+}
+
+fn answer(state: &State, key: &str) -> Option<String> {
+    questions(state).into_iter().find(|it| it.key == key).map(|it| it.value)
+}
+
+fn steps(state: &State, client: usize) -> String {
     let scenario = state.design_work().scenario().unwrap();
-    let lock = scenario.lock.spec().unwrap();
-    [Question::main(&scenario, &lock), Question::assumed(&scenario, &lock)].concat()
+    step_names(&scenario.clients[client], &scenario).join(", ")
 }
 
 fn reviewed(state: State) -> State {
@@ -25,38 +45,97 @@ fn reviewed(state: State) -> State {
 
 #[test]
 fn every_answer_is_read_back_from_the_text() {
-    for (task, _) in Task::ALL {
-        for lock in ["redisson", "redlock", "etcd", "none"] {
-            let edits = [
-                FormEdit::Answer("servers.redis", "sentinel".into()),
-                FormEdit::Task(task),
-                FormEdit::Answer("lock.kind", lock.into()),
-            ];
-            let state = edits.into_iter().fold(open(), |state, next| edit(&state, next));
-            assert_eq!((Task::of(&state.design_work().scenario().unwrap()), &state.error), (task, &None), "{lock}");
-            for Question { key, choices, .. } in questions(&state) {
-                for answer in choices.iter().map(|(answer, _)| *answer).chain(choices.is_empty().then_some("7s")) {
-                    let after = edit(&state, FormEdit::Answer(key, answer.into()));
-                    assert!(
-                        questions(&after).iter().any(|it| it.key == key && it.value == answer),
-                        "{task:?} {lock} {key}={answer}"
-                    );
-                }
+    let mut tested = Vec::new();
+    let locks = ["redisson", "none", "etcd", "redlock"].into_iter().cycle();
+    for (task, lock) in Task::all().zip(locks) {
+        let state = filled_in("spend", &[("servers.redis", "sentinel"), ("lock.kind", lock)]);
+        let state = edit(&state, FormEdit::Task(task));
+        for Question { key, input, value: given, .. } in questions(&state) {
+            let values = match input {
+                Input::Choice(choices) => choices.into_iter().map(|(value, _)| value).collect(),
+                Input::Duration => vec!["7s"],
+                Input::Name => vec!["ours"],
+            };
+            let depends_on_task = key.starts_with("resource.") || ["update", "has_call"].contains(&key);
+            for value in
+                values.into_iter().filter(|value| *value != given && (depends_on_task || !tested.contains(&key)))
+            {
+                let after = edit(&state, FormEdit::Answer(key, value.into()));
+                let read = (answer(&after, key), Task::of(&after.design_work().scenario().unwrap()), after.error);
+                assert_eq!(read, (Some(value.into()), task, None), "{lock} {key}");
+            }
+            tested.push(key);
+        }
+    }
+}
+
+#[test]
+fn the_tasks_are_the_starters() {
+    let mut state = open();
+    for starter in Starter::all() {
+        let task = Task::named(starter.name).unwrap();
+        assert_ne!(task.label().english(), starter.name, "it needs a label");
+        state = edit(&state, FormEdit::Task(task));
+        let (shown, original) = (state.design_work().scenario().unwrap(), starter.harmful.scenario());
+        assert_eq!((shown.clients, shown.resources), (original.clients, original.resources));
+    }
+}
+
+#[test]
+fn every_offered_step_can_be_added_and_every_step_removed() {
+    for task in Task::all() {
+        let state = filled_in(task.name(), &[("pause", "3s")]);
+        for (index, program) in Program::all(task.design()).iter().enumerate() {
+            let added = program.additions(task.design()).into_iter().map(StepEdit::Add);
+            let own = &program.first(task.design()).steps;
+            // Work without data has nothing else that could overlap.
+            let removable =
+                (0..own.len()).filter(|place| own[*place].slot().is_some() || own.iter().any(|it| it.is_update()));
+            for change in added.chain(removable.map(StepEdit::Remove)) {
+                let after = edit(&state, FormEdit::Steps(index, change.clone()));
+                assert_eq!(after.error, None, "{} {change:?}", task.name());
+                assert_ne!(steps(&after, program.clients[0]), steps(&state, program.clients[0]));
+                assert_eq!(answer(&after, "pause").unwrap(), "3s");
             }
         }
     }
 }
 
 #[test]
+fn each_program_is_edited_on_its_own() {
+    let before = filled_in("order-status", &[]);
+    let after = edit(&before, FormEdit::Steps(1, StepEdit::Add(ClientStep::lock(0))));
+    assert_eq!(steps(&after, 1), "lock, read, 1s, write order to=cancelled, call, unlock");
+    assert_eq!(steps(&after, 0), steps(&before, 0));
+    assert_eq!(edit(&after, FormEdit::Steps(1, StepEdit::Remove(0))).work, before.work);
+}
+
+#[test]
+fn an_impossible_step_is_refused_with_a_reason() {
+    let before = filled_in("spend", &[("update", "write")]);
+    let after = edit(&before, FormEdit::Steps(0, StepEdit::Remove(1)));
+    assert_eq!(after.work, before.work);
+    assert!(render(after).contains("without a preceding"));
+}
+
+#[test]
+fn a_replaced_withdrawal_keeps_its_amount() {
+    let edits = [StepEdit::Remove(3), StepEdit::Add(ClientStep::WRITE)];
+    let state = edits.into_iter().fold(open(), |state, next| edit(&state, FormEdit::Steps(0, next)));
+    assert_eq!(steps(&state, 1), "lock, read, 1s, write, unlock");
+    assert_eq!(state.design_work().scenario().unwrap().clients[1].amount, -80);
+}
+
+#[test]
 fn the_form_keeps_what_it_does_not_understand() {
-    let text =
-        open().design_work().text.replace("[lock]", "# Ours.\n[lock]\nretry = \"70ms\"") + "\n[clocks]\nB = \"+1s\"\n";
+    let text = open().design_work().text.replace("[lock]", "# Ours.\n[lock]\nretry = \"70ms\"")
+        + "\n[clocks]\nbuyer-2 =  \"+1s\"\n";
     let state = State::new(Language::English).apply(Action::EditText(text)).apply(Action::Navigate("design".into()));
     let edits = [
         FormEdit::Answer("lock.kind", "watchdog".into()),
         FormEdit::Answer("pause", "5s".into()),
-        FormEdit::SwapSteps(0),
-        FormEdit::ToggleTransaction,
+        FormEdit::Steps(0, StepEdit::Swap(0)),
+        FormEdit::Steps(0, StepEdit::Add(ClientStep::Begin)),
         FormEdit::ToggleRuledOut("atomic".into()),
     ];
     let text = edits.into_iter().fold(state, |state, next| edit(&state, next)).design_work().text;
@@ -79,22 +158,27 @@ fn another_task_keeps_the_answers() {
     let answers = [("work", "20s"), ("pause", "3s"), ("resource.guard", "version"), ("resource.stored_in", "mysql")];
     let state =
         answers.iter().fold(open(), |state, (key, value)| edit(&state, FormEdit::Answer(key, value.to_string())));
-    for (task, _) in Task::ALL {
+    for task in Task::all() {
         let after = edit(&state, FormEdit::Task(task));
-        let kept = questions(&after).iter().filter(|it| answers.contains(&(it.key, &it.value))).count();
-        assert_eq!((kept, after.error), (answers.len(), None), "{task:?}");
+        assert_eq!(after.error, None);
+        for Question { key, value, input, .. } in questions(&after) {
+            let Some((_, given)) = answers.iter().find(|(asked, _)| *asked == key) else { continue };
+            let is_impossible = matches!(input, Input::Choice(choices) if choices.iter().all(|(it, _)| it != given));
+            assert!(value == *given || is_impossible, "{} {key}", task.name());
+        }
     }
 }
 
 #[test]
 fn a_linked_design_is_saved_only_once_it_is_changed() {
-    let linked = open().apply(Action::Navigate(edit(&open(), FormEdit::Task(Task::Job)).route().unwrap()));
-    assert!(linked.is_work_linked && !edit(&linked, FormEdit::SwapSteps(0)).is_work_linked);
+    let linked =
+        open().apply(Action::Navigate(edit(&open(), FormEdit::Task(Task::named("cache").unwrap())).route().unwrap()));
+    assert!(linked.is_work_linked && !edit(&linked, FormEdit::Steps(0, StepEdit::Swap(0))).is_work_linked);
 }
 
 #[test]
 fn the_users_question_goes_only_when_its_number_changes() {
-    let text = format!("question = 'Is 10 s enough?'\n{}", open().design_work().text);
+    let text = format!("question = 'Is 5 s enough?'\n{}", open().design_work().text);
     let state = State::new(Language::English).apply(Action::EditText(text));
     for (key, is_kept) in [("work", true), ("ttl", false)] {
         let slider = Action::Override(locklab_core::replay::Override { key: key.into(), value: "7s".into() });
@@ -106,7 +190,7 @@ fn the_users_question_goes_only_when_its_number_changes() {
 
 #[test]
 fn the_users_title_stays_when_its_number_changes() {
-    let text = open().design_work().text.replace("Our design", "Shop 10");
+    let text = open().design_work().text.replace("Our design", "Shop 5");
     let state = State::new(Language::English).apply(Action::EditText(text));
-    assert!(edit(&state, FormEdit::Answer("ttl", "7s".into())).design_work().text.contains("Shop 10"));
+    assert!(edit(&state, FormEdit::Answer("ttl", "7s".into())).design_work().text.contains("Shop 5"));
 }

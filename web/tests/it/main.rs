@@ -7,6 +7,7 @@ mod editing;
 mod fault;
 mod first_picture;
 mod form;
+mod form_systems;
 mod game;
 mod header;
 mod import;

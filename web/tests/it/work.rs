@@ -94,7 +94,7 @@ fn a_replaced_design_can_be_restored() {
     let row = go(own.clone(), "compare/pause/13/v4");
     for replaced in [
         go(own.clone(), &open("design").route().unwrap()).apply(answer("ttl", "7s")),
-        own.apply(Action::Design(DesignAction::Edit(FormEdit::Task(Task::Job)))),
+        own.apply(Action::Design(DesignAction::Edit(FormEdit::Task(Task::named("pending-item").unwrap())))),
         row.apply(Action::Design(DesignAction::ReviewRun)),
         row.apply(Action::EditText("title =".into())).apply(Action::EditText("title = '".into())),
     ] {

@@ -21,7 +21,7 @@ fn the_readmes_question_is_answered_and_shared_in_eight_actions() -> anyhow::Res
             page.open("#compare").await?;
             page.execute("navigator.clipboard.writeText = async (text) => window.copied = text", vec![]).await?;
             page.click(".views a[href='#design']").await?;
-            page.click("[data-task=Other]").await?;
+            page.click("[data-task=edit-value]").await?;
             page.choose("lock", "redisson").await?;
             page.choose("servers.redis", "sentinel").await?;
             for (name, seconds) in [("ttl", 30), ("work", 2), ("pause", 5)] {
@@ -87,14 +87,14 @@ fn a_design_survives_experiments_other_locks_and_another_task() -> anyhow::Resul
         page.element(".workbench").await?;
         page.choose("lock", "fenced").await?;
         page.click(".views a[href='#design']").await?;
-        page.click("[data-task=Job]").await?;
+        page.click("[data-task=pending-item]").await?;
         page.element(".shelf").await?;
         page.goto("about:blank").await?;
         page.open("#design").await?;
         page.click(".shelf summary").await?;
         ensure_accessible(page, "shelf").await?;
         page.click(".shelf button").await?;
-        page.element("[data-task=Stock][aria-pressed=true]").await?;
+        page.element("[data-task=spend][aria-pressed=true]").await?;
         page.choose("lock", "token-lua").await?;
         page.element("[name='servers.redis'][data-value=sentinel]").await?;
         page.ensure_clean_console().await

@@ -1,16 +1,14 @@
 //! The form of the design review. It shows what the scenario's text says, and each control edits that text.
 
 use locklab_core::api::Error;
-use locklab_core::history::ClientStep;
 use locklab_core::i18n::{Language, Text};
-use locklab_core::scenario::{Scenario, step_names};
-use locklab_core::tr;
-use yew::{Callback, Event, Html, Properties, component, html};
+use locklab_core::scenario::Scenario;
+use yew::{Callback, Html, Properties, component, html};
 
+use super::field::fields;
 use super::shelf::earlier_designs;
-use crate::browser::input;
+use super::steps::programs;
 use crate::components::run::lock_select;
-use crate::components::select::Select;
 use crate::messages::messages;
 use crate::state::{Action, DesignAction, FormEdit, Question, Shelf, Task, Work};
 
@@ -36,105 +34,38 @@ pub fn Form(FormProperties { language, work, shelf, assumptions, dispatch, .. }:
         return html! { <section class="card design-form">{ earlier }{ editor_link }</section> };
     };
     let edit = dispatch.reform(|edit| Action::Design(DesignAction::Edit(edit)));
-    let ask = |question| field(question, language, &edit);
+    let (chosen, about_data) = (Task::of(&scenario), Question::about_data(&scenario, &lock));
     html! {
         <section class="card design-form">
             { earlier }
             <h2>{ messages.which_task }</h2>
             <div class="pills">
-                for (task, label) in Task::ALL {
-                    <button type="button" data-task={format!("{task:?}")}
-                        aria-pressed={(task == Task::of(&scenario)).to_string()}
-                        onclick={edit.reform(move |_| FormEdit::Task(task))}>{ label.in_language(language) }</button>
+                for task in Task::all() {
+                    <button type="button" data-task={task.name()} aria-pressed={(task == chosen).to_string()}
+                        onclick={edit.reform(move |_| FormEdit::Task(task))}>
+                        { task.label().in_language(language).to_owned() }
+                    </button>
                 }
             </div>
+            <h2>{ messages.the_lock }</h2>
             <label>
                 { messages.which_lock }
                 { lock_select(&lock.name, language, edit.reform(|name| FormEdit::Answer("lock.kind", name))) }
             </label>
-            <>{ for Question::main(&scenario, &lock).into_iter().map(ask) }</>
+            { fields(Question::about_lock(&scenario, &lock), language, &edit) }
+            <h2>{ messages.the_work }</h2>
+            { fields(Question::about_work(&scenario), language, &edit) }
+            if !about_data.is_empty() {
+                <h2>{ messages.the_data }</h2>
+                { fields(about_data, language, &edit) }
+            }
             <h2>{ messages.which_steps }</h2>
-            { steps(&scenario, language, &edit) }
+            { programs(&scenario, language, &edit) }
             <h2>{ messages.assumed }</h2>
-            <>{ for Question::assumed(&scenario, &lock).into_iter().map(ask) }</>
+            { fields(Question::assumed(&scenario, &lock), language, &edit) }
             { possible_edits(&scenario, assumptions, language, &edit) }
             { editor_link }
         </section>
-    }
-}
-
-fn field(Question { key, label, value, choices }: Question, language: Language, edit: &Callback<FormEdit>) -> Html {
-    let label = label.in_language(language);
-    let answer = edit.reform(move |value| FormEdit::Answer(key, value));
-    let on_duration = answer.reform(|event: Event| {
-        let typed = input::value(&event).unwrap_or_default().replace(' ', "");
-        if typed.ends_with(|last: char| last.is_ascii_digit()) { typed + "s" } else { typed }
-    });
-    html! {
-        <label {key}>
-            { label }
-            if choices.is_empty() {
-                <input name={key} {value} placeholder="–" autocomplete="off" onchange={on_duration} />
-            } else {
-                <Select name={key} {label} value={value.clone()} on_select={answer}>
-                    for (choice, name) in choices {
-                        <option value={*choice}>{ name.in_language(language) }</option>
-                    }
-                    if choices.iter().all(|(choice, _)| *choice != value) {
-                        <option>{ value }</option>
-                    }
-                </Select>
-            }
-        </label>
-    }
-}
-
-/// Renders the first client's steps, with a button between each two that exchanges them.
-fn steps(scenario: &Scenario, language: Language, edit: &Callback<FormEdit>) -> Html {
-    let client = &scenario.clients[0];
-    let named = client.steps.iter().zip(step_names(client, scenario));
-    let names: Vec<Text> = named.map(|(step, name)| step_label(*step, name)).collect();
-    let swap = |index: usize| {
-        let label = tr!("Exchange {first} and {second}", first = names[index], second = names.get(index + 1)?);
-        let label = label.in_language(language).to_owned();
-        Some(html! {
-            <button type="button" aria-label={label.clone()} title={label}
-                onclick={edit.reform(move |_| FormEdit::SwapSteps(index))}>{ "⇅" }</button>
-        })
-    };
-    let whose = tr!("The clients differ. These are the steps of {name}.", name = client.name);
-    let has_transaction = client.steps.contains(&ClientStep::Begin);
-    html! {
-        <>
-            if scenario.clients.iter().any(|other| other.steps != client.steps) {
-                <p class="muted">{ whose.in_language(language) }</p>
-            }
-            <ol class="form-steps">
-                for (index, name) in names.iter().enumerate() {
-                    <li>{ name.in_language(language).to_owned() }{ swap(index) }</li>
-                }
-            </ol>
-            { checkbox(messages(language).in_transaction, has_transaction, FormEdit::ToggleTransaction, edit) }
-        </>
-    }
-}
-
-/// Puts a step into words. `name` is its form in a file, which is kept if it has arguments.
-fn step_label(step: ClientStep, name: String) -> Text {
-    match step {
-        ClientStep::Work(time) => tr!("Work for {time}", time),
-        _ if name.contains([' ', '-']) => Text::same(name),
-        ClientStep::Lock { .. } => tr!("Take the lock"),
-        ClientStep::Unlock { .. } => tr!("Release the lock"),
-        ClientStep::Read { .. } => tr!("Read the data"),
-        ClientStep::Write { .. } => tr!("Write the result"),
-        ClientStep::Atomic { .. } => tr!("Update atomically"),
-        ClientStep::Insert { .. } => tr!("Insert a row"),
-        ClientStep::Claim { .. } => tr!("Claim the job"),
-        ClientStep::Call => tr!("Call the provider"),
-        ClientStep::Begin => tr!("Begin the transaction"),
-        ClientStep::Commit => tr!("Commit"),
-        _ => Text::same(name),
     }
 }
 

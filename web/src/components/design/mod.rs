@@ -1,7 +1,9 @@
 //! The design review: a form, and beside it the report, whose wording comes from core.
 
+mod field;
 mod form;
 mod shelf;
+mod steps;
 
 use std::rc::Rc;
 

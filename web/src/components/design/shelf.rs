@@ -30,7 +30,7 @@ fn button(design: &Work, language: Language, dispatch: &Callback<Action>) -> Htm
 /// Designs from the form all have one title, so the label has their task and lock too.
 fn label(design: &Work) -> Text {
     let Ok(scenario) = design.scenario() else { return tr!("A text with errors") };
-    let (_, task) = Task::ALL[Task::of(&scenario) as usize];
+    let task = Task::of(&scenario).label();
     let lock = Text::same(locks::display_name(&scenario.lock.kind));
-    Text::join_clauses([scenario.title, task.text(), lock, Text::same(scenario.lock.ttl.to_string())])
+    Text::join_clauses([scenario.title, task, lock, Text::same(scenario.lock.ttl.to_string())])
 }

@@ -1,0 +1,135 @@
+//! The form's lists of steps, with the controls that add, remove and exchange them.
+
+use locklab_core::history::{ClientStep, ResourceKind};
+use locklab_core::i18n::{Language, Text};
+use locklab_core::scenario::{ClientSettings, Scenario, step_names};
+use locklab_core::tr;
+use yew::{Callback, Html, MouseEvent, html};
+
+use super::field::typed_duration;
+use crate::browser::dom;
+use crate::components::select::Select;
+use crate::messages::messages;
+use crate::state::{FormEdit, Program, StepEdit};
+
+/// Renders the steps of each program.
+pub fn programs(scenario: &Scenario, language: Language, edit: &Callback<FormEdit>) -> Html {
+    let programs = Program::all(scenario);
+    let lists = programs.iter().enumerate().map(|(index, program)| {
+        let edit = edit.reform(move |change| FormEdit::Steps(index, change));
+        let names = Text::list(program.clients.iter().map(|client| &*scenario.clients[*client].name));
+        let (client, id) = (program.first(scenario), format!("program-{index}"));
+        let labels = labels(client, scenario);
+        html! {
+            <div class="form-steps">
+                if programs.len() > 1 {
+                    <h3>{ names.in_language(language) }</h3>
+                }
+                <ol id={id.clone()} tabindex="-1">
+                    for (place, step) in client.steps.iter().enumerate() {
+                        { row(*step, place, &labels, id.clone(), language, &edit) }
+                    }
+                </ol>
+                { additions(program, scenario, language, &edit) }
+            </div>
+        }
+    });
+    lists.collect()
+}
+
+/// Renders the step at `place` in the list that has the id `list`.
+fn row(
+    step: ClientStep,
+    place: usize,
+    labels: &[Text],
+    list: String,
+    language: Language,
+    edit: &Callback<StepEdit>,
+) -> Html {
+    let label = labels[place].in_language(language).to_owned();
+    let remove = edit.reform(move |_| {
+        // The button may disappear, and would take the focus with it.
+        dom::focus(&list);
+        StepEdit::Remove(place)
+    });
+    let remove = button("remove-step", "×", &tr!("Remove: {step}", step = labels[place]), language, remove);
+    let swap = labels.get(place + 1).map(|second| {
+        let title = tr!("Exchange {first} and {second}", first = labels[place], second);
+        button("swap-steps", "⇅", &title, language, edit.reform(move |_| StepEdit::Swap(place)))
+    });
+    html! {
+        <li>
+            <span>{ label.clone() }</span>
+            if let ClientStep::Work(time) = step {
+                <input name="step-time" aria-label={label} value={time.to_string()} autocomplete="off"
+                    onchange={edit.reform(move |event| StepEdit::SetWork(place, typed_duration(event)))} />
+            }
+            { remove }{ swap }
+        </li>
+    }
+}
+
+fn button(
+    class: &'static str,
+    symbol: &'static str,
+    title: &Text,
+    language: Language,
+    onclick: Callback<MouseEvent>,
+) -> Html {
+    let title = title.in_language(language).to_owned();
+    html! { <button type="button" {class} aria-label={title.clone()} {title} {onclick}>{ symbol }</button> }
+}
+
+fn additions(program: &Program, scenario: &Scenario, language: Language, edit: &Callback<StepEdit>) -> Html {
+    let offered = ClientSettings { steps: program.additions(scenario), ..program.first(scenario).clone() };
+    let on_select = edit.reform(|step: String| StepEdit::Add(step.try_into().expect("each option is a step")));
+    let label = messages(language).add_step;
+    html! {
+        <Select name="add-step" {label} value="" {on_select}>
+            <option value="" disabled=true>{ label }</option>
+            for (step, label) in offered.steps.iter().zip(labels(&offered, scenario)) {
+                <option value={step.to_string()}>{ label.in_language(language).to_owned() }</option>
+            }
+        </Select>
+    }
+}
+
+/// Puts a client's steps into words. One that words would not tell from another keeps its form in a file.
+fn labels(client: &ClientSettings, scenario: &Scenario) -> Vec<Text> {
+    let named = client.steps.iter().zip(step_names(client, scenario));
+    named.map(|(step, name)| label(*step, client, scenario).unwrap_or_else(|| Text::same(name))).collect()
+}
+
+fn label(step: ClientStep, client: &ClientSettings, scenario: &Scenario) -> Option<Text> {
+    let (_, data) = scenario.cell(client.cell)?;
+    let has_several_cells = scenario.resources.len() > 1 || data.cells.len() > 1;
+    if (step.named_cell().is_some() && has_several_cells) || (step.slot().is_some() && client.locks.len() > 1) {
+        return None;
+    }
+    if let Some(state) = step.options().to.and_then(|to| data.states.get(usize::from(to))) {
+        return Some(match step {
+            ClientStep::Atomic { .. } => tr!("Set to {state}, if still {first}", state, first = data.states[0]),
+            _ => tr!("Set the status to {state}", state),
+        });
+    }
+    Some(match (step, data.kind) {
+        (ClientStep::Work(_), _) => tr!("Do the work"),
+        (ClientStep::Lock { ttl: None, cancel: None, .. }, _) => tr!("Take the lock"),
+        (ClientStep::Unlock { cancel: None, .. }, _) => tr!("Release the lock"),
+        (ClientStep::Read { for_update: true, .. }, _) => Text::same("SELECT … FOR UPDATE"),
+        (ClientStep::Read { .. }, ResourceKind::Cache) => tr!("Read the cache; return on a hit"),
+        (ClientStep::Read { .. }, ResourceKind::Rows) => tr!("Count the existing rows"),
+        (ClientStep::Read { .. }, _) if client.skip_if_done => tr!("Check whether it is done"),
+        (ClientStep::Read { .. }, _) => tr!("Read the data"),
+        (ClientStep::Write { .. }, ResourceKind::Cache) => tr!("Fill the cache"),
+        (ClientStep::Write { .. }, _) => tr!("Write the result"),
+        (ClientStep::Atomic { is_checked: false, .. }, _) => tr!("Update without a condition"),
+        (ClientStep::Atomic { .. }, _) => tr!("Update atomically"),
+        (ClientStep::Insert { is_checked: false, .. }, _) => tr!("Insert a row"),
+        (ClientStep::Claim { .. }, _) => tr!("Claim the job"),
+        (ClientStep::Call, _) => tr!("Call an outside service"),
+        (ClientStep::Begin, _) => tr!("Begin the transaction"),
+        (ClientStep::Commit, _) => tr!("Commit"),
+        _ => return None,
+    })
+}

@@ -1,0 +1,104 @@
+//! The design review's form: its tasks, questions and steps, and the edits that it makes to a scenario's text.
+//!
+//! An edit keeps everything else in the text. One that would make the scenario invalid is refused with a reason, so
+//! the form can always show the text.
+
+mod answer;
+mod pause;
+mod question;
+mod steps;
+mod task;
+
+pub use question::{Input, Question};
+pub use steps::{Program, StepEdit};
+pub use task::Task;
+
+use locklab_core::api::Error;
+use locklab_core::scenario::{Adaptation, EditKind, LockSetup, Scenario};
+use locklab_core::{locks, tr};
+
+use super::Work;
+
+/// The questions whose answers are about the user's system, whichever task it has.
+const LASTING_ANSWERS: [&str; 4] = ["work", "pause", "resource.stored_in", "resource.guard"];
+
+/// A change in the form.
+#[derive(Clone, Debug, PartialEq)]
+pub enum FormEdit {
+    /// Chooses the task.
+    Task(Task),
+    /// Answers the [`Question`] with this key. An empty answer removes the setting.
+    Answer(&'static str, String),
+    /// Changes the steps of the [`Program`] that has this index.
+    Steps(usize, StepEdit),
+    /// Rules out the edit with this name, or allows it again.
+    ToggleRuledOut(String),
+}
+
+/// The user's work after a [`FormEdit`].
+pub(super) struct EditedWork {
+    pub work: Work,
+    /// What else had to change, if the edit chose another lock.
+    pub adaptations: Vec<Adaptation>,
+}
+
+impl FormEdit {
+    /// Fails if the scenario is invalid before or after the edit.
+    pub(super) fn apply(self, work: &Work) -> Result<EditedWork, Error> {
+        let mut scenario = work.scenario()?;
+        let text = match self {
+            FormEdit::Task(task) => return Ok(EditedWork { work: choose_task(work, task)?, adaptations: Vec::new() }),
+            FormEdit::Answer("lock.kind", name) => return choose_lock(work, &name),
+            FormEdit::Answer(key, value) => answer::write(scenario, &work.text, key, &value)?,
+            FormEdit::Steps(program, edit) => {
+                edit.apply(&mut scenario, program)?;
+                scenario.rewrite(&work.text)
+            }
+            FormEdit::ToggleRuledOut(name) => {
+                let kind = EditKind::all().iter().find(|(known, _)| *known == name).map(|(_, kind)| *kind);
+                let was_allowed = scenario.ruled_out.extract_if(.., |other| Some(*other) == kind).count() == 0;
+                scenario.ruled_out.extend(kind.filter(|_| was_allowed));
+                scenario.rewrite(&work.text)
+            }
+        };
+        Ok(EditedWork { work: validated(work, text)?, adaptations: Vec::new() })
+    }
+}
+
+/// Starts another task. A lasting answer stays if the user has changed it, and if the new task allows it.
+fn choose_task(work: &Work, task: Task) -> Result<Work, Error> {
+    let mut scenario = work.scenario()?;
+    let given = Question::all(Task::of(&scenario).design());
+    let mut changed = Question::all(&scenario);
+    changed.retain(|own| {
+        LASTING_ANSWERS.contains(&own.key) && !given.iter().any(|it| it.key == own.key && it.value == own.value)
+    });
+    task.impose(&mut scenario);
+    let mut work = validated(work, scenario.rewrite(&work.text))?;
+    for Question { key, value, .. } in changed {
+        if let Ok(edited) = FormEdit::Answer(key, value).apply(&work) {
+            work = edited.work;
+        }
+    }
+    Ok(work)
+}
+
+fn choose_lock(work: &Work, name: &str) -> Result<EditedWork, Error> {
+    let lock = locks::find(name).map_err(|error| Error::new(error.message()))?;
+    let text = work.text_for_lock_change();
+    let mut scenario = Scenario::parse(&work.name, text)?;
+    let adaptations = scenario.change_lock(lock, LockSetup::AsStated);
+    let work = Work { before_lock_change: Some(text.to_owned()), ..validated(work, scenario.rewrite(text))? };
+    Ok(EditedWork { work, adaptations })
+}
+
+/// The error has only the messages, because the form does not show the text that they point to.
+fn validated(work: &Work, text: String) -> Result<Work, Error> {
+    match Scenario::parse(&work.name, &text) {
+        Ok(_) => Ok(Work { is_design: true, ..Work::new(&work.name, &text) }),
+        Err(errors) => {
+            Err(Error::new(tr!("That change is not possible: {reason}", reason = errors.diagnostics[0].message))
+                .hint(tr!("Your design is unchanged.")))
+        }
+    }
+}

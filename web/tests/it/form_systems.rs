@@ -1,0 +1,106 @@
+//! Real systems, entered with the form alone. Each review tests one failure mode, to be quick.
+
+use locklab_core::compare::FailureMode;
+use locklab_core::design_review::{Budget, DesignRequest};
+use locklab_core::history::ClientStep;
+use locklab_web::worker::{JobRequest, WorkerMessage};
+use locklab_web::{FormEdit, State, StepEdit};
+
+use crate::form::{edit, filled_in};
+use crate::worker::run_job;
+
+/// Returns the request of the state's review, for pauses only and with little model checking.
+pub fn quick_request(state: &State) -> DesignRequest {
+    let Some(JobRequest::Design(request)) = state.design_job() else { panic!("no review is running") };
+    DesignRequest {
+        only: vec![FailureMode::Pause],
+        budget: Budget { states_per_fault: 100, ..request.budget },
+        ..request
+    }
+}
+
+/// Checks that the review says these things, in this order.
+#[track_caller]
+fn assert_says(state: &State, phrases: &[&str]) {
+    let last = run_job(&JobRequest::Design(quick_request(state))).pop();
+    let Some(WorkerMessage::Design(page)) = last else { panic!("{last:?}") };
+    let (answer, _evidence) = page.markdown.english().split_once("All results").unwrap();
+    let mut rest = answer;
+    for phrase in phrases {
+        (_, rest) = rest.split_once(phrase).unwrap_or_else(|| panic!("no {phrase:?} in\n{answer}"));
+    }
+}
+
+#[test]
+fn redisson_with_a_lease_time_has_no_watchdog() {
+    let answers = [
+        ("resource.kind", "stock"),
+        ("update", "write"),
+        ("lock.kind", "redisson"),
+        ("has_lease", "true"),
+        ("lease", "30s"),
+        ("if_taken", "limited"),
+        ("work", "35s"),
+        ("pause", ""),
+    ];
+    assert_says(
+        &filled_in("spend", &answers),
+        &["lease of 30 s is too short for 35 s of work", "oversold", "What to change"],
+    );
+}
+
+#[test]
+fn a_nightly_mail_can_go_out_twice() {
+    let answers = [
+        ("lock.kind", "set-nx-ex"),
+        ("ttl", "5m"),
+        ("if_taken", "give-up"),
+        ("work", "10m"),
+        ("has_call", "true"),
+        ("call_key", "impossible"),
+        ("is_retried", "false"),
+        ("resource.stored_in", "mysql"),
+        ("resource.name", "invoices"),
+    ];
+    assert_says(&filled_in("pending-item", &answers), &["claim the job", "made the same call again", "What to change"]);
+}
+
+#[test]
+fn a_payment_with_an_idempotency_key_is_charged_once() {
+    let state =
+        filled_in("pending-item", &[("lock.kind", "redis-py"), ("ttl", "30s"), ("work", "3s"), ("call_key", "sent")]);
+    assert_says(&state, &["no call took effect twice", "What to change"]);
+    let marks_it_paid = edit(&state, FormEdit::Answer("resource.idempotency_key", "true".into()));
+    assert_says(
+        &marks_it_paid,
+        &["Recommendation: stay", "no fault that was tried damaged the data or repeated the call"],
+    );
+}
+
+#[test]
+fn a_flash_sale_on_mysql_must_commit_before_it_unlocks() {
+    let answers = [
+        ("resource.kind", "stock"),
+        ("update", "write"),
+        ("resource.stored_in", "mysql"),
+        ("lock.kind", "redisson"),
+        ("ttl", "10s"),
+        ("servers.redis", "cluster"),
+        ("work", "200ms"),
+        ("pause", "1s"),
+    ];
+    let state = edit(&filled_in("spend", &answers), FormEdit::Steps(0, StepEdit::Add(ClientStep::Begin)));
+    assert_says(&state, &["commit before the unlock", "unlocked before it committed", "(MySQL)", "UPDATE stock"]);
+}
+
+#[test]
+fn a_cache_is_read_again_under_the_lock() {
+    let state = filled_in("cache", &[]);
+    assert_says(&state, &["read the cache again", "GET cache", "lock", "GET cache", "SET cache :value PX"]);
+    assert_says(&edit(&state, FormEdit::Steps(0, StepEdit::Add(ClientStep::READ))), &["Recommendation: stay"]);
+}
+
+#[test]
+fn the_stated_pause_is_answered_before_a_longer_one_is_shown() {
+    assert_says(&filled_in("edit-value", &[("pause", "2s")]), &["Your pauses of 2 s are safe", "was paused for"]);
+}
