@@ -1,10 +1,11 @@
 //! The run that a design review shows as evidence.
 
 use locklab_api::{CheckedRun, LoadedScenario};
-use locklab_checker::Harm;
+use locklab_checker::{Harm, Target};
 use locklab_compare::FailureMode;
 use locklab_edits::System;
 use locklab_edits::wording::join_with_and;
+use locklab_history::ClientStep;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::FaultKind;
 
@@ -103,7 +104,17 @@ fn story(system: &System, trial: &Trial, run: &CheckedRun) -> Text {
         None => tr!("In your scenario, {result}.", result),
         Some(_) => tr!("In one test, {result}.", result),
     };
-    paragraph([opening, why])
+    paragraph([opening, why].into_iter().chain(call_was_spared(system, trial)))
+}
+
+/// Keeps a job that was "done twice" from reading as a double charge, if only its write was repeated.
+fn call_was_spared(system: &System, trial: &Trial) -> Option<Text> {
+    let (scenario, harms) = (&system.scenario, &trial.outcome.harms);
+    let has_key = scenario.has_step(ClientStep::Call) && scenario.third_party.idempotency_key;
+    let is_only_data =
+        harms.iter().any(|harm| matches!(harm, Harm::Damage(_))) && !harms.contains(&Harm::Damage(Target::Call));
+    (system.is_job() && has_key && is_only_data)
+        .then(|| tr!("The damage is in your own data: with the idempotency key, no call took effect twice."))
 }
 
 /// Returns a clause for each amount and rival of a run that the reader will not find in the file.
