@@ -79,7 +79,7 @@ impl DesignReport {
         if recommendation.edits.len() > 1 {
             doc.bullets(recommendation.edits.iter().map(|edit| &edit.without));
         }
-        recommendation.fallback.iter().for_each(|fallback| doc.paragraph(fallback));
+        recommendation.fallback.iter().for_each(|fallback| doc.paragraph(fallback.clone()));
     }
 
     fn write_evidence(&self, doc: &mut Document, results: Table) {

@@ -7,6 +7,7 @@ use locklab_edits::wording::{advice, assumption, edit, edits, obstacle};
 use locklab_history::{ClientStep, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{DuplicateCost, StatedKeys};
+use locklab_view::document::Remark;
 use serde::Serialize;
 
 use super::Contrast;
@@ -36,7 +37,7 @@ pub struct Recommendation {
     /// What the tests showed of the recommended design. May be empty.
     pub result: Text,
     /// What to do if the least certain edit is not possible.
-    pub fallback: Option<Text>,
+    pub fallback: Option<Remark>,
     /// What can still go wrong, and what was not tested, in paragraphs.
     pub remaining: Vec<Text>,
     /// What else must be true for the answer to hold, in clauses.
@@ -145,11 +146,11 @@ fn result(review: &Review, best: &ReviewedSystem, contrast: Option<&Contrast>) -
 }
 
 /// Says what to do if the least certain edit is not possible, and what that leaves.
-fn fallback(review: &Review) -> Option<Text> {
+fn fallback(review: &Review) -> Option<Remark> {
     let (kind, index) = review.fallback?;
     let (next, obstacle) = (&review.entries[index], obstacle(kind));
     if next.system.changes.is_empty() {
-        return Some(tr!("If {obstacle}, this review has no alternative.", obstacle));
+        return Some(tr!("If {obstacle}, this review has no alternative.", obstacle).into());
     }
     let advice = edits(&review.entries[0].system, &next.system);
     let is_part_of_best = next.ids.iter().all(|id| review.entries[review.best()].ids.contains(id));
@@ -158,14 +159,15 @@ fn fallback(review: &Review) -> Option<Text> {
         None if review.passes_runs(next) => Text::default(),
         None => tr!("That design does not pass every test."),
     };
-    Some(paragraph([
+    let text = paragraph([
         match is_part_of_best {
             true => tr!("If {obstacle}, just {advice}.", obstacle, advice),
             false => tr!("If {obstacle}, the alternative is to {advice}.", obstacle, advice),
         },
         risk,
-        tr!("To test that, put `ruled_out = [\"{name}\"]` at the top of the scenario.", name = kind.name()),
-    ]))
+    ]);
+    let hint = tr!("To test that, put `ruled_out = [\"{name}\"]` at the top of the scenario.", name = kind.name());
+    Some(Remark::new(text, hint))
 }
 
 /// Says what a stopped review has left open.
