@@ -60,7 +60,8 @@ messages! {
     edit_text: msg!("Edit the scenario as text"),
     apply: msg!("Apply"),
     design_review: msg!("Design review"),
-    reviewing_design: msg!("Testing this system and its alternatives…"),
+    reviewing_design: msg!("Testing your design…"),
+    seeking_cure: msg!("Looking for a cure…"),
 
     // Scenario and lock selection
     story: msg!("Is a Redis lock safe?"),

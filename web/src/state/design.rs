@@ -1,5 +1,7 @@
 //! State of the design review, which reviews the user's work whenever its view is open.
 
+use std::rc::Rc;
+
 use locklab_core::api::{RunSpec, ScenarioSource};
 use locklab_core::design_review::DesignRequest;
 use locklab_core::scenario::Adaptation;
@@ -9,13 +11,14 @@ use super::source::PASTED_SCENARIO_NAME;
 use super::view::{MAX_LINKED_BYTES, escape, unescape};
 use super::work::{drop_changed_numbers, drop_stale_prose};
 use super::{Action, FormEdit, JobStatus, State, Task, View, Work};
-use crate::worker::{DesignPage, JobProgress, JobRequest, WorkerMessage};
+use crate::worker::{DesignPage, DiagnosisPage, JobProgress, JobRequest, WorkerMessage};
 
 /// A design review and the text that it belongs to.
 #[derive(Clone, Debug, PartialEq)]
 pub struct DesignState {
     work: Work,
     status: JobStatus<DesignPage>,
+    diagnosis: Option<Rc<DiagnosisPage>>,
     /// What had to change with the lock, if that was the last edit.
     adaptations: Vec<Adaptation>,
 }
@@ -45,14 +48,17 @@ impl State {
 
     /// Returns the progress or the result of its review.
     pub fn design_status(&self) -> JobStatus<DesignPage> {
-        let current = self.design.as_ref().filter(|design| design.work == self.design_work());
-        current.map_or(JobStatus::Running(JobProgress::default()), |design| design.status.clone())
+        self.current_design().map_or(JobStatus::Running(JobProgress::default()), |design| design.status.clone())
+    }
+
+    /// Returns what its review has found wrong, which is known before the result.
+    pub fn design_diagnosis(&self) -> Option<&DiagnosisPage> {
+        self.current_design()?.diagnosis.as_deref()
     }
 
     /// Returns what had to change with the lock, if the user has just chosen another.
     pub fn design_adaptations(&self) -> &[Adaptation] {
-        let current = self.design.as_ref().filter(|design| design.work == self.design_work());
-        current.map_or(&[], |design| &design.adaptations)
+        self.current_design().map_or(&[], |design| &design.adaptations)
     }
 
     /// Returns the review that should be running, if any. Leaving the view cancels it.
@@ -84,8 +90,8 @@ impl State {
 
     pub(super) fn apply_design_action(mut self, action: DesignAction) -> State {
         self.is_work_linked &= !matches!(action, DesignAction::Edit(_) | DesignAction::Apply);
-        let (work, mut status) = (self.design_work(), self.design_status());
-        match (action, &status) {
+        let mut design = self.current_or_new_design();
+        match (action, &design.status) {
             (DesignAction::ReviewRun, _) => {
                 return self.clone().keep_work(&self, &Action::Design(DesignAction::ReviewRun)).navigate_to_design("");
             }
@@ -96,19 +102,33 @@ impl State {
             (DesignAction::Edit(edit), _) => return self.edit_design(edit),
             (DesignAction::Apply, JobStatus::Done(page)) => {
                 self.shelve_work();
-                let text = page.fixed.as_ref().unwrap_or(&work.text);
-                return self.with_work(Work { is_design: true, ..Work::new(&work.name, text) });
+                let text = page.fixed.as_ref().unwrap_or(&design.work.text);
+                return self.with_work(Work { is_design: true, ..Work::new(&design.work.name, text) });
             }
             (DesignAction::Apply, _) => {}
-            (DesignAction::Toggle, JobStatus::Running(_)) => status = JobStatus::Idle,
-            (DesignAction::Toggle, _) => status = JobStatus::Running(JobProgress::default()),
-            (DesignAction::Worker(message), _) => status.update(message, |message| match message {
+            (DesignAction::Toggle, JobStatus::Running(_)) => design.status = JobStatus::Idle,
+            (DesignAction::Toggle, _) => design.status = JobStatus::Running(JobProgress::default()),
+            (DesignAction::Worker(WorkerMessage::Diagnosis(page)), _) => design.diagnosis = Some(page),
+            (DesignAction::Worker(message), _) => design.status.update(message, |message| match message {
                 WorkerMessage::Design(page) => Some(page),
                 _ => None,
             }),
         }
-        let adaptations = self.design_adaptations().to_vec();
-        State { design: Some(DesignState { work, status, adaptations }), ..self }
+        State { design: Some(design), ..self }
+    }
+
+    /// Returns the most recent review, unless the work has changed since.
+    fn current_design(&self) -> Option<&DesignState> {
+        self.design.as_ref().filter(|design| design.work == self.design_work())
+    }
+
+    fn current_or_new_design(&self) -> DesignState {
+        self.current_design().cloned().unwrap_or_else(|| DesignState {
+            work: self.design_work(),
+            status: self.design_status(),
+            diagnosis: None,
+            adaptations: Vec::new(),
+        })
     }
 
     fn edit_design(mut self, edit: FormEdit) -> State {
@@ -120,7 +140,7 @@ impl State {
             Err(error) => return State { error: Some(error), ..self },
         };
         let state = self.with_work(work);
-        let design = DesignState { work: state.design_work(), status: state.design_status(), adaptations };
+        let design = DesignState { adaptations, ..state.current_or_new_design() };
         State { design: Some(design), ..state }
     }
 

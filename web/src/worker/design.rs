@@ -1,6 +1,6 @@
 //! Lays out a design review for the page.
 
-use locklab_core::design_review::DesignReport;
+use locklab_core::design_review::{DesignReport, Diagnosis};
 use locklab_core::i18n::Text;
 use locklab_core::view::document::{Document, Embedding};
 use serde::{Deserialize, Serialize};
@@ -30,11 +30,29 @@ impl From<&DesignReport> for DesignPage {
             summary: report.recommendation.summary.clone(),
             fixed: (!report.recommendation.edits.is_empty()).then(|| report.fixed_scenario.clone()),
             assumptions: report.recommendation.assumptions.clone(),
-            article: Text::from_fn(|language| {
-                linked.html_article(language, &Embedding { timeline_width: 760, ..Embedding::default() })
-            }),
+            article: article(&linked),
             html: Text::from_fn(|language| document.html(language)),
             markdown: Text::from_fn(|language| document.markdown(language)),
         }
     }
+}
+
+/// What goes wrong in a design, to be displayed until the report is ready.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct DiagnosisPage {
+    /// The main risk in one line.
+    pub summary: Text,
+    /// The diagnosis as an HTML element.
+    pub article: Text,
+}
+
+impl From<Diagnosis> for DiagnosisPage {
+    fn from(diagnosis: Diagnosis) -> DiagnosisPage {
+        DiagnosisPage { article: article(&Document::build(|doc| diagnosis.write(doc))), summary: diagnosis.summary }
+    }
+}
+
+fn article(document: &Document) -> Text {
+    let embedding = Embedding { timeline_width: 760, ..Embedding::default() };
+    Text::from_fn(|language| document.html_article(language, &embedding))
 }

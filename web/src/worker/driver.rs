@@ -43,13 +43,25 @@ impl<'a> Driver<'a> {
         Driver { time_limit: millis, ..self }
     }
 
-    pub fn run<J: api::Job>(mut self, mut job: J) -> Result<Rc<J::Report>, Error> {
+    pub fn run<J: api::Job>(self, job: J) -> Result<Rc<J::Report>, Error> {
+        self.run_with_news(job, |_| None)
+    }
+
+    /// Runs a job, and before each batch sends what `take_news` finds in it.
+    pub fn run_with_news<J: api::Job>(
+        mut self,
+        mut job: J,
+        take_news: fn(&mut J) -> Option<WorkerMessage>,
+    ) -> Result<Rc<J::Report>, Error> {
         let start = self.last_update;
         let mut progress = JobProgress::default();
         loop {
             let batch = job.next_batch();
             if batch.is_empty() {
                 return job.report().map(Rc::new);
+            }
+            if let Some(news) = take_news(&mut job) {
+                (self.send)(news);
             }
             progress.total = job.total_work();
             let job_bytes = job.bytes();

@@ -10,7 +10,7 @@ mod error;
 mod import;
 mod run;
 
-pub use design::DesignPage;
+pub use design::{DesignPage, DiagnosisPage};
 pub use driver::JobProgress;
 pub(crate) use error::JobError;
 pub(crate) use run::simulate;
@@ -60,6 +60,8 @@ pub enum WorkerMessage {
     Explore(Rc<ExploreReport>),
     /// The result of [`JobRequest::Review`], or the report that [`JobRequest::ValidateFile`] found.
     Review(Rc<ReviewReport>),
+    /// What [`JobRequest::Design`] has found wrong. It goes on to look for the cure.
+    Diagnosis(Rc<DiagnosisPage>),
     /// The result of [`JobRequest::Design`].
     Design(Rc<DesignPage>),
     /// The result of [`JobRequest::Run`].
@@ -75,7 +77,13 @@ pub enum WorkerMessage {
 impl WorkerMessage {
     /// Returns whether the worker is certain to be idle after this message.
     pub fn is_last(&self) -> bool {
-        !matches!(self, WorkerMessage::Progress(_) | WorkerMessage::Cells(_) | WorkerMessage::Failed(_))
+        !matches!(
+            self,
+            WorkerMessage::Progress(_)
+                | WorkerMessage::Diagnosis(_)
+                | WorkerMessage::Cells(_)
+                | WorkerMessage::Failed(_)
+        )
     }
 }
 
@@ -95,7 +103,10 @@ fn run(job: &str, driver: Driver<'_>) -> Result<WorkerMessage, Error> {
         }
         JobRequest::Review(request) => WorkerMessage::Review(driver.run(ReviewJob::new(&request)?)?),
         JobRequest::Design(request) => {
-            WorkerMessage::Design(Rc::new(driver.run(DesignJob::new(&request)?)?.as_ref().into()))
+            let report = driver.run_with_news(DesignJob::new(&request)?, |job| {
+                Some(WorkerMessage::Diagnosis(Rc::new(job.take_diagnosis()?.into())))
+            })?;
+            WorkerMessage::Design(Rc::new(report.as_ref().into()))
         }
         JobRequest::Run(spec) => WorkerMessage::Run(simulate(&spec)?.into()),
         JobRequest::Compare(keys) => driver.stream_cells(keys)?,

@@ -3,6 +3,7 @@
 mod compare;
 mod course;
 mod cursor;
+mod design;
 mod editing;
 mod fault;
 mod first_picture;

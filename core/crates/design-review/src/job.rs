@@ -9,7 +9,7 @@ use locklab_i18n::{Text, tr};
 use locklab_scenario::{Adaptation, ExecutionMode, IgnoredSetting};
 use serde::{Deserialize, Serialize};
 
-use crate::report::diagnosis;
+use crate::report::{Diagnosis, notice};
 use crate::{Alternative, Budget, Condition, DesignReport, MeasuredSystem, Review, Scope, Stage, Task, TaskResult};
 
 /// The system to review, and the alternatives to compare it with.
@@ -97,6 +97,11 @@ impl DesignJob {
             is_diagnosis_taken: false,
         })
     }
+
+    /// Like [`Job::take_notice`], but with a failing run, for a front end that can draw it.
+    pub fn take_diagnosis(&mut self) -> Option<Diagnosis> {
+        self.take_notice().and_then(|_| Diagnosis::new(&self.review))
+    }
 }
 
 impl Job for DesignJob {
@@ -130,7 +135,7 @@ impl Job for DesignJob {
             return None;
         }
         self.is_diagnosis_taken = true;
-        diagnosis(&self.review)
+        notice(&self.review)
     }
 
     fn report(&self) -> Result<DesignReport, Error> {

@@ -10,7 +10,7 @@ const ORDERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/examples/o
 
 async fn recommendation(page: &Page<'_>) -> anyhow::Result<String> {
     let (limit, interval) = (std::time::Duration::from_secs(180), std::time::Duration::from_millis(200));
-    Ok(page.query(By::Css(".design .report h1")).wait(limit, interval).first().await?.text().await?)
+    Ok(page.query(By::Css(".recommendation h1")).wait(limit, interval).first().await?.text().await?)
 }
 
 #[test]

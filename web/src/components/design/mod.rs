@@ -1,5 +1,6 @@
 //! The design review: a form, and beside it the report, whose wording comes from core.
 
+mod article;
 mod field;
 mod form;
 mod shelf;
@@ -11,6 +12,7 @@ use locklab_core::i18n::{Language, Text};
 use locklab_core::scenario::Adaptation;
 use yew::{Callback, Html, html};
 
+use self::article::article;
 use self::form::Form;
 use super::copy::CopyLink;
 use super::notice::error_message;
@@ -25,18 +27,20 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
         let onclick = dispatch.reform(move |_| Action::Design(action.clone()));
         html! { <button type="button" {class} {onclick}>{ label }</button> }
     };
-    let status = state.design_status();
-    let (assumptions, summary) = match &status {
-        JobStatus::Done(page) => (page.assumptions.clone(), page.summary.in_language(language).to_owned()),
-        _ => (Vec::new(), messages.design_review.to_owned()),
+    let (status, diagnosis) = (state.design_status(), state.design_diagnosis());
+    let (assumptions, summary) = match (&status, diagnosis) {
+        (JobStatus::Done(page), _) => (page.assumptions.clone(), page.summary.in_language(language).to_owned()),
+        (_, Some(diagnosis)) => (Vec::new(), diagnosis.summary.in_language(language).to_owned()),
+        (_, None) => (Vec::new(), messages.design_review.to_owned()),
     };
+    let activity = if diagnosis.is_some() { messages.seeking_cure } else { messages.reviewing_design };
+    let diagnosis = diagnosis.map(|page| article("diagnosis", &page.article, language)).unwrap_or_default();
     let (action, body) = match status {
-        JobStatus::Idle => {
-            (Some(button("primary start", messages.start_review, DesignAction::Toggle)), Html::default())
-        }
-        JobStatus::Running(progress) => {
-            (Some(button("stop", messages.stop, DesignAction::Toggle)), progress_bar(&progress, language))
-        }
+        JobStatus::Idle => (Some(button("primary start", messages.start_review, DesignAction::Toggle)), diagnosis),
+        JobStatus::Running(progress) => (
+            Some(button("stop", messages.stop, DesignAction::Toggle)),
+            Html::from_iter([progress_bar(&progress, activity), diagnosis]),
+        ),
         JobStatus::Failed(error) => (None, html! { <div role="alert">{ error_message(&error, language) }</div> }),
         JobStatus::Done(page) => {
             let apply = page.fixed.is_some().then(|| button("primary apply", messages.apply, DesignAction::Apply));
@@ -76,13 +80,13 @@ pub fn review_choice(view: View, language: Language) -> Html {
     }
 }
 
-fn progress_bar(progress: &JobProgress, language: Language) -> Html {
+fn progress_bar(progress: &JobProgress, activity: &'static str) -> Html {
     // Without a value, the browser shows an indeterminate bar.
     let value = progress.total.map(|_| progress.work.to_string());
     html! {
         <label aria-live="polite">
             <progress {value} max={progress.total.map(|total| total.to_string())} />
-            { " " }{ messages(language).reviewing_design }
+            { " " }{ activity }
         </label>
     }
 }
@@ -95,7 +99,7 @@ fn report(page: &Rc<DesignPage>, language: Language) -> Html {
     };
     html! {
         <>
-            <div>{ Html::from_html_unchecked(page.article.in_language(language).to_owned().into()) }</div>
+            { article("recommendation", &page.article, language) }
             <p class="buttons">
                 <span class="muted">{ messages(language).save }</span>
                 { download("HTML", "design-review.html", "text/html", |page| &page.html) }

@@ -3,19 +3,53 @@
 use locklab_checker::Harm;
 use locklab_edits::wording::{capitalized, design_name};
 use locklab_i18n::{Text, tr};
+use locklab_view::document::{Document, TextTone};
 
 use super::Contrast;
 use super::margins::safe_pause;
 use super::purpose::purpose;
 use super::risk::{Risk, harm_phrase};
 use super::wording::{join_with_or, list, paragraph, titles};
+use crate::condition::Group;
 use crate::expected::Expected;
 use crate::{Condition, Review, ReviewedSystem};
+
+/// What is wrong with the user's design, which is known long before its cure.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Diagnosis {
+    /// The main risk, in a sentence.
+    pub summary: Text,
+    /// What the user's own lease, work and pauses have to do with it.
+    numbers: Option<Text>,
+    example: Contrast,
+}
+
+impl Diagnosis {
+    pub(crate) fn new(review: &Review) -> Option<Diagnosis> {
+        let current = &review.entries[0];
+        Some(Diagnosis {
+            summary: main_risk(review)?,
+            numbers: short_lease(current).or_else(|| own_faults(review)),
+            example: Contrast::new(review, current)?,
+        })
+    }
+
+    /// Adds the diagnosis to `doc`, laid out like the start of the report that will replace it.
+    pub fn write(&self, doc: &mut Document) {
+        doc.title(TextTone::Warning.text(&self.summary));
+        doc.section(tr!("What goes wrong"), |doc| {
+            self.numbers.iter().for_each(|numbers| doc.paragraph(numbers));
+            doc.paragraph(&self.example.story);
+            doc.picture(self.example.before.scene());
+        });
+    }
+}
 
 /// Returns the paragraphs on the user's design.
 pub(super) fn problem(review: &Review, contrast: Option<&Contrast>) -> Vec<Text> {
     let (current, best) = (&review.entries[0], &review.entries[review.best()]);
-    let mut paragraphs = Vec::from_iter(short_lease(current).or_else(|| own_faults(review)));
+    let mut paragraphs =
+        Vec::from_iter(short_lease(current).or_else(|| review.is_decided().then(|| own_faults(review))?));
     match contrast {
         Some(contrast) => {
             paragraphs.push(contrast.story.clone());
@@ -29,11 +63,18 @@ pub(super) fn problem(review: &Review, contrast: Option<&Contrast>) -> Vec<Text>
 }
 
 /// Says what is wrong with the user's design, before a cure is known.
-pub(crate) fn diagnosis(review: &Review) -> Option<Text> {
+fn main_risk(review: &Review) -> Option<Text> {
     let current = &review.entries[0];
     let mut risk = Risk::all(current, |finding| review.criteria.harm(finding)).into_iter().next()?;
+    // A failure mode has a name, and the faults in the file have none.
+    risk.conditions.sort_by_key(|condition| condition.group() == Group::Own);
     risk.conditions.truncate(1);
-    Some(paragraph([risk.sentence(&current.system), tr!("Looking for a cure.")]))
+    Some(risk.sentence(&current.system))
+}
+
+/// Returns the [`main_risk`] as a note on the review's progress.
+pub(crate) fn notice(review: &Review) -> Option<Text> {
+    Some(paragraph([main_risk(review)?, tr!("Looking for a cure.")]))
 }
 
 fn short_lease(current: &ReviewedSystem) -> Option<Text> {
@@ -51,13 +92,16 @@ fn short_lease(current: &ReviewedSystem) -> Option<Text> {
 /// Says whether the faults in the file are safe, and compares its pauses with the lease.
 fn own_faults(review: &Review) -> Option<Text> {
     let current = &review.entries[0];
-    if !review.is_decided() || current.finding(Condition::NoFault).is_some_and(|it| review.criteria.harm(it).is_some())
-    {
+    if current.finding(Condition::NoFault).is_some_and(|it| review.criteria.harm(it).is_some()) {
         return None;
     }
-    let are_safe = [Condition::AsWritten, Condition::WorstMoment].into_iter().all(|condition| {
-        current.finding(condition).is_some_and(|it| it.result.runs > 0 && it.harms.is_empty() && !it.result.is_open())
-    });
+    // Until the search ends, a run that harms another design may still harm this one.
+    let are_safe = review.is_decided()
+        && [Condition::AsWritten, Condition::WorstMoment].into_iter().all(|condition| {
+            current
+                .finding(condition)
+                .is_some_and(|it| it.result.runs > 0 && it.harms.is_empty() && !it.result.is_open())
+        });
     let pause = Expected(&current.system.scenario).pause();
     let work = current.runnable()?.longest_hold;
     match pause.and_then(|pause| Some((pause, safe_pause(current)?))) {
@@ -73,7 +117,7 @@ fn own_faults(review: &Review) -> Option<Text> {
             pause,
             margin
         )),
-        _ => (are_safe && !review.passes(current)).then(|| tr!("The faults in your file did no damage.")),
+        _ => (are_safe && !review.passes(current)).then(|| tr!("The faults that you expect did no damage.")),
     }
 }
 
