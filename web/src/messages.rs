@@ -221,6 +221,7 @@ messages! {
     find_failure: msg!("Find a failure"),
     searching: msg!("Searching…"),
     untested: msg!("Not tested"),
+    violated_properties: msg!("Violated"),
     bounds: msg!("Search bounds"),
 
     // Review

@@ -36,11 +36,11 @@ fn result(report: &ExploreReport, language: Language) -> Html {
     html! {
         <section class={classes!("properties", color)}>
             <p class="outcome" role="status">{ symbol }{ " " }{ report.headline().in_language(language) }</p>
-            for (property, counterexample) in report.counterexamples() {
-                <a class="open-counterexample" data-property={property.name()}
-                    href={format!("#{}", counterexample.replay_code)}>
-                    <strong>{ property.violation().in_language(language) }{ " →" }</strong>
-                    { counterexample.summary().in_language(language) }
+            if let Some((property, worst)) = report.counterexamples().next() {
+                <p class="conditions">{ worst.conditions().in_language(language) }</p>
+                <a class="primary open-counterexample" data-property={property.name()}
+                    href={format!("#{}", worst.replay_code)}>
+                    { tr!("Watch it happen →").in_language(language) }
                 </a>
             }
             { notes(report.why_harmless(), language) }
@@ -48,6 +48,7 @@ fn result(report: &ExploreReport, language: Language) -> Html {
             { notes(report.unknown_reasons(), language) }
             <details open={report.counterexamples().next().is_none()}>
                 <summary>{ messages.bounds }</summary>
+                { row(messages.violated_properties, "is-violated", SearchVerdict::Violated) }
                 { row(messages.holds, "is-ok", SearchVerdict::Holds) }
                 { row(messages.untested, "is-ok", SearchVerdict::NotTested) }
                 { coverage(&report.coverage, language) }

@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use locklab_core::api::explore::{ExploreReport, ExploreRequest};
+use locklab_core::checker::RunVerdict;
 use locklab_core::search::scenario_budget;
 use locklab_core::simulator::{FaultBudget, FaultClass};
 
@@ -33,6 +34,17 @@ impl State {
     pub fn search_job(&self) -> Option<JobRequest> {
         let search = self.search.as_ref().filter(|search| search.status.is_running())?;
         Some(JobRequest::Explore(search.request.clone()))
+    }
+
+    /// Returns whether the search has found a run that ends worse than the one on the timeline.
+    pub fn has_worse_run(&self) -> bool {
+        let (Some(JobStatus::Done(found)), Ok(shown)) = (self.search.as_ref().map(|it| &it.status), self.loaded.run())
+        else {
+            return false;
+        };
+        let is_damaged = matches!(shown.report.run_verdict, RunVerdict::DataCorrupted | RunVerdict::HalfDone);
+        !is_damaged
+            && found.counterexamples().next().is_some_and(|(worst, _)| !shown.report.verdict(worst).is_violated())
     }
 
     pub(super) fn apply_search_action(mut self, action: SearchAction) -> State {

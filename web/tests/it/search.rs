@@ -23,6 +23,11 @@ fn a_failure_is_found_in_a_scenario_whose_own_run_has_none() {
     let (property, counterexample) = report.counterexamples().next().expect("there is a counterexample");
     let code = counterexample.replay_code.to_string();
     assert!(render(state.clone()).contains(&format!("href=\"#{code}\"")));
+    let html = render(state.clone());
+    assert_eq!(html.matches("open-counterexample").count(), 1);
+    assert!(
+        html.contains("This can happen if") && html.contains("is paused for") && !html.contains("verdict verdict-ok")
+    );
     let opened = state.apply(Action::Navigate(code));
     assert!(opened.loaded.run().unwrap().report.verdict(property).is_violated());
     assert_eq!((opened.error, opened.search), (None, None));

@@ -92,7 +92,7 @@ fn run_card(state: &State, dispatch: &Callback<Action>) -> Html {
                 if state.presentation.is_some() {
                     { narrator(state, dispatch) }
                 } else {
-                    { verdict_line(loaded, language, dispatch) }
+                    { verdict_line(state, dispatch) }
                 }
                 if state.invalid_draft().is_some() {
                     <p class="stale-run"><span>{ messages(language).stale_run }</span></p>

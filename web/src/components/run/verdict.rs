@@ -4,19 +4,25 @@ use std::rc::Rc;
 
 use locklab_core::checker::{Property, Verdict};
 use locklab_core::i18n::Language;
+use locklab_core::tr;
 use yew::{Callback, Html, Properties, classes, component, html};
 
 use crate::browser;
 use crate::components::outcome::{property_row, sum, summary, verdict_style};
 use crate::components::prose::coverage;
 use crate::messages::messages;
-use crate::state::{Action, DesignAction, LoadedRun, Panel, SearchAction, ShownRun};
+use crate::state::{Action, DesignAction, LoadedRun, Panel, SearchAction, ShownRun, State};
 
 /// Renders the headline, its summary and the sum, with buttons for the explanation, the search and the review.
-pub fn verdict_line(loaded: &LoadedRun, language: Language, dispatch: &Callback<Action>) -> Html {
+pub fn verdict_line(state: &State, dispatch: &Callback<Action>) -> Html {
+    let (language, loaded) = (state.language, &state.loaded);
     let Ok(run) = loaded.run() else { return Html::default() };
     let messages = messages(language);
-    let (symbol, color) = verdict_style(run.report.ending());
+    // One run's verdict must not reassure beside a search that has found worse.
+    let ((symbol, color), verdict) = match state.has_worse_run() {
+        true => (("!", None), tr!("The search found a worse run than this one")),
+        false => (verdict_style(run.report.ending()), run.headline.verdict()),
+    };
     let in_panel = |action: Action| {
         dispatch.reform(move |_| {
             browser::dom::scroll_to(".side-panel");
@@ -28,7 +34,7 @@ pub fn verdict_line(loaded: &LoadedRun, language: Language, dispatch: &Callback<
             <p role="status">
                 <span class="outcome">
                     <span class="symbol" aria-hidden="true">{ symbol }</span>
-                    { run.headline.verdict().in_language(language) }
+                    { verdict.in_language(language) }
                 </span>
                 <span class="data-summary">{ summary(loaded, language) }</span>
             </p>
