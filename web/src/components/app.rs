@@ -50,6 +50,9 @@ pub fn App(properties: &AppProperties) -> Html {
 }
 
 fn page(state: &State, dispatch: &Callback<Action>) -> Html {
+    if let Some((page, index)) = state.design_slide() {
+        return html! { <design::Slides language={state.language} {page} {index} {dispatch} /> };
+    }
     let view = match state.view {
         View::Embed => return embed::view(state, dispatch),
         _ if state.projected.is_some() => return html! { <Projector state={state.clone()} {dispatch} /> },

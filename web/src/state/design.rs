@@ -21,6 +21,8 @@ pub struct DesignState {
     diagnosis: Option<Rc<DiagnosisPage>>,
     /// What had to change with the lock, if that was the last edit.
     adaptations: Vec<Adaptation>,
+    /// The index of the slide that fills the window, if the review is being presented.
+    slide: Option<usize>,
 }
 
 /// An action in the design review.
@@ -34,6 +36,10 @@ pub enum DesignAction {
     Apply,
     /// Returns to a design from the shelf.
     Restore(Work),
+    /// Shows the slide with this index, if the review has one.
+    Present(usize),
+    /// Returns from the slides to the form.
+    StopPresenting,
     /// Stops the review, or starts it again.
     Toggle,
     /// Handles a message from the worker.
@@ -54,6 +60,13 @@ impl State {
     /// Returns what its review has found wrong, which is known before the result.
     pub fn design_diagnosis(&self) -> Option<&DiagnosisPage> {
         self.current_design()?.diagnosis.as_deref()
+    }
+
+    /// Returns the review and the index of its slide, while it is being presented.
+    pub fn design_slide(&self) -> Option<(Rc<DesignPage>, usize)> {
+        let index = self.design.as_ref()?.slide.filter(|_| self.view == View::Design)?;
+        let JobStatus::Done(page) = self.design_status() else { return None };
+        Some((page, index))
     }
 
     /// Returns what had to change with the lock, if the user has just chosen another.
@@ -78,6 +91,7 @@ impl State {
     /// Opens the route `design/{path}`.
     pub(super) fn navigate_to_design(self, path: &str) -> State {
         let mut state = State { view: View::Design, ..self };
+        state.design.iter_mut().for_each(|design| design.slide = None);
         match (unescape(path), state.work.clone()) {
             (text, _) if !text.is_empty() && text != state.design_work().text => {
                 state.shelve_work();
@@ -105,7 +119,11 @@ impl State {
                 let text = page.fixed.as_ref().unwrap_or(&design.work.text);
                 return self.with_work(Work { is_design: true, ..Work::new(&design.work.name, text) });
             }
-            (DesignAction::Apply, _) => {}
+            (DesignAction::Present(index), JobStatus::Done(page)) if index < page.slides.len() => {
+                design.slide = Some(index)
+            }
+            (DesignAction::StopPresenting, _) => design.slide = None,
+            (DesignAction::Apply | DesignAction::Present(_), _) => {}
             (DesignAction::Toggle, JobStatus::Running(_)) => design.status = JobStatus::Idle,
             (DesignAction::Toggle, _) => design.status = JobStatus::Running(JobProgress::default()),
             (DesignAction::Worker(WorkerMessage::Diagnosis(page)), _) => design.diagnosis = Some(page),
@@ -127,6 +145,7 @@ impl State {
             work: self.design_work(),
             status: self.design_status(),
             diagnosis: None,
+            slide: None,
             adaptations: Vec::new(),
         })
     }

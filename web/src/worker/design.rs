@@ -1,6 +1,6 @@
 //! Lays out a design review for the page.
 
-use locklab_core::design_review::{DesignReport, Diagnosis};
+use locklab_core::design_review::{DesignReport, DesignSlide, Diagnosis};
 use locklab_core::i18n::Text;
 use locklab_core::view::document::{Document, Embedding};
 use serde::{Deserialize, Serialize};
@@ -16,6 +16,8 @@ pub struct DesignPage {
     pub html: Text,
     /// The report as Markdown.
     pub markdown: Text,
+    /// The report as slides.
+    pub slides: Vec<SlidePage>,
     /// The text of the recommended scenario, if that is another.
     pub fixed: Option<String>,
     /// The name in `ruled_out` and the description of each edit that the recommendation assumes to be possible.
@@ -31,9 +33,27 @@ impl From<&DesignReport> for DesignPage {
             fixed: (!report.recommendation.edits.is_empty()).then(|| report.fixed_scenario.clone()),
             assumptions: report.recommendation.assumptions.clone(),
             article: article(&linked),
+            slides: report.slides().into_iter().map(SlidePage::from).collect(),
             html: Text::from_fn(|language| document.html(language)),
             markdown: Text::from_fn(|language| document.markdown(language)),
         }
+    }
+}
+
+/// A [`DesignSlide`], ready to be displayed.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct SlidePage {
+    /// Its heading, as plain text.
+    pub heading: Text,
+    /// Its text and picture, as an HTML element.
+    pub body: Text,
+    /// Its code, as an HTML element.
+    pub code: Option<Text>,
+}
+
+impl From<DesignSlide> for SlidePage {
+    fn from(DesignSlide { heading, body, code }: DesignSlide) -> SlidePage {
+        SlidePage { heading, body: article(&body), code: code.as_ref().map(article) }
     }
 }
 

@@ -10,7 +10,7 @@ mod error;
 mod import;
 mod run;
 
-pub use design::{DesignPage, DiagnosisPage};
+pub use design::{DesignPage, DiagnosisPage, SlidePage};
 pub use driver::JobProgress;
 pub(crate) use error::JobError;
 pub(crate) use run::simulate;

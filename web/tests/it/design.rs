@@ -1,12 +1,13 @@
 //! How the page shows a design review.
 
+use locklab_core::design_review::{Budget, DesignRequest, Effort};
 use locklab_web::worker::{JobRequest, WorkerMessage};
 use locklab_web::{Action, DesignAction, FormEdit, State};
 
 use crate::form::{edit, filled_in};
 use crate::form_systems::quick_request;
-use crate::render;
 use crate::worker::run_job;
+use crate::{render, text_of};
 
 fn receive(state: State, message: WorkerMessage) -> State {
     state.apply(Action::Design(DesignAction::Worker(message)))
@@ -23,4 +24,47 @@ fn what_goes_wrong_is_drawn_while_the_cure_is_sought() {
     }
     assert!(render(state.apply(Action::Design(DesignAction::Toggle))).contains("was lost"), "Stop keeps it");
     assert_eq!(edit(&state, FormEdit::Answer("ttl", "30s".into())).design_diagnosis(), None);
+}
+
+/// Returns the text of each slide.
+fn slides(state: State, request: DesignRequest) -> Vec<String> {
+    let state = run_job(&JobRequest::Design(request)).into_iter().fold(state, receive);
+    let shown = (0..).map(|index| state.apply(Action::Design(DesignAction::Present(index))));
+    shown.take_while(|state| state.design_slide().is_some()).map(|state| text_of(&render(state))).collect()
+}
+
+#[track_caller]
+fn assert_slides(slides: &[String], phrases: &[&str]) {
+    assert_eq!(slides.len(), phrases.len(), "{slides:#?}");
+    for (slide, phrase) in slides.iter().zip(phrases) {
+        assert!(slide.contains(phrase), "no {phrase:?} in {slide}");
+    }
+}
+
+#[test]
+fn slides_lead_from_the_design_to_the_decision() {
+    let state = filled_in("edit-value", &[]);
+    let slides = slides(state.clone(), quick_request(&state));
+    assert_slides(
+        &slides,
+        &["UPDATE document", "was lost", "version + 1", "rejected", "did not cover", "Recommendation"],
+    );
+    assert!(!slides[0].contains("version + 1") && !slides[5].contains("ruled_out"));
+}
+
+#[test]
+fn slides_without_a_change_say_why_there_is_none() {
+    let passing = filled_in("spend", &[("update", "atomic")]);
+    let incurable = filled_in("run-alone", &[("lock.kind", "watchdog")]);
+    let stopped = DesignRequest {
+        budget: Budget { total: Effort { runs: 1, states: 1 }, ..Budget::default() },
+        ..quick_request(&passing)
+    };
+    for (state, request, reason) in [
+        (&passing, quick_request(&passing), "Recommendation: stay"),
+        (&incurable, quick_request(&incurable), "a risk remains"),
+        (&passing, stopped, "Stopped early"),
+    ] {
+        assert_slides(&slides(state.clone(), request), &["Our design", reason, "What remains", reason]);
+    }
 }

@@ -46,8 +46,8 @@ pub use rank::Criteria;
 
 mod report;
 pub use report::{
-    Contrast, DesignCell, DesignCode, DesignReport, Diagnosis, Program, Recommendation, RecommendationKind,
-    RecommendedEdit, SystemReport,
+    Contrast, DesignCell, DesignCode, DesignReport, DesignSlide, Diagnosis, Program, Recommendation,
+    RecommendationKind, RecommendedEdit, SystemReport,
 };
 
 mod review;

@@ -100,3 +100,37 @@ fn a_design_survives_experiments_other_locks_and_another_task() -> anyhow::Resul
         page.ensure_clean_console().await
     })
 }
+
+#[test]
+fn a_system_is_entered_diagnosed_and_presented() -> anyhow::Result<()> {
+    const WATCH: &str = "new MutationObserver(() => window.wasDiagnosed ||= \
+        !!document.querySelector('.design-result:has(progress) .diagnosis svg'))\
+        .observe(document.body, { childList: true, subtree: true })";
+    const FITS: &str = "const slide = document.activeElement; return slide.scrollHeight <= slide.clientHeight";
+    let (right, escape) = ("\u{e014}", "\u{e00c}");
+    visit(Appearance::default(), async |page| {
+        page.open("#design").await?;
+        page.execute(WATCH, vec![]).await?;
+        page.choose("lock", "redisson").await?;
+        page.choose("has_lease", "true").await?;
+        page.click("[name=add-step] [value=call]").await?;
+        page.element("[name=call_key]").await?;
+        page.click(".form-steps li:nth-child(4) .remove-step").await?;
+        page.element("[name=has_call][data-value=false]").await?;
+        assert!(recommendation(page).await?.contains("conditional update"));
+        assert!(page.execute("return wasDiagnosed", vec![]).await?.convert::<bool>()?);
+
+        page.click("#present-review").await?;
+        for heading in ["Our design", "What goes wrong", "What to change", "The same test", "What remains", "decision"]
+        {
+            let slide = page.element("#review-slide:focus").await?;
+            assert!(page.text_of("h1").await?.contains(heading), "{heading}");
+            assert!(page.execute(FITS, vec![]).await?.convert::<bool>()?, "{heading}");
+            ensure_accessible(page, heading).await?;
+            slide.send_keys(right).await?;
+        }
+        page.element("#review-slide:focus").await?.send_keys(escape).await?;
+        page.element("#present-review:focus").await?;
+        page.ensure_clean_console().await
+    })
+}

@@ -4,6 +4,7 @@ mod article;
 mod field;
 mod form;
 mod shelf;
+mod slides;
 mod steps;
 
 use std::rc::Rc;
@@ -14,8 +15,11 @@ use yew::{Callback, Html, html};
 
 use self::article::article;
 use self::form::Form;
+pub use self::slides::Slides;
+use self::slides::present_button;
 use super::copy::CopyLink;
 use super::notice::error_message;
+use super::prose::with_code;
 use crate::browser;
 use crate::messages::messages;
 use crate::state::{Action, DesignAction, JobStatus, State, View};
@@ -44,7 +48,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
         JobStatus::Failed(error) => (None, html! { <div role="alert">{ error_message(&error, language) }</div> }),
         JobStatus::Done(page) => {
             let apply = page.fixed.is_some().then(|| button("primary apply", messages.apply, DesignAction::Apply));
-            (apply, report(&page, language))
+            (Some(html! { <>{ apply }{ present_button(language, dispatch) }</> }), report(&page, language))
         }
     };
     html! {
@@ -53,7 +57,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
             <Form {language} work={state.design_work()} shelf={state.shelf.clone()} {assumptions}
                 error={state.error.clone()} dispatch={dispatch.clone()} />
             <button type="button" class="primary to-result" onclick={|_| browser::dom::scroll_to(".design-result")}>
-                { summary }{ " ↓" }
+                { with_code(&summary) }{ " ↓" }
             </button>
             <section class="card design-result">
                 <p class="buttons">

@@ -30,26 +30,36 @@ impl DesignReport {
         let recommendation = &self.recommendation;
         let headline = self.tone().text(&recommendation.summary);
         doc.title(headline.clone());
-        let has_problem = self.contrast.is_some() || !recommendation.edits.is_empty();
-        let heading = if has_problem { tr!("What goes wrong") } else { tr!("What the tests show") };
-        doc.section(heading, |doc| self.write_problem(doc));
+        doc.section(self.problem_heading(), |doc| self.write_problem(doc));
         if !recommendation.edits.is_empty() {
-            let heading = match self.code.stores[..] {
-                [] => tr!("What to change"),
-                _ => tr!("What to change ({stores})", stores = self.code.stores),
-            };
-            doc.section(heading, |doc| self.write_change(doc));
+            doc.section(self.change_heading(), |doc| self.write_change(doc));
         }
         doc.section(tr!("What remains"), |doc| doc.bullets(&recommendation.remaining));
-        let assumptions = recommendation.relies_on.iter().map(|clause| tr!("{result}.", result = capitalized(clause)));
         doc.section(tr!("What this assumes"), |doc| {
-            doc.paragraph(paragraph(assumptions));
+            doc.paragraph(paragraph(self.assumptions()));
             self.notices.iter().for_each(|(label, text)| doc.field(label, text));
         });
         doc.conclude(headline);
     }
 
-    fn tone(&self) -> TextTone {
+    pub(super) fn problem_heading(&self) -> Text {
+        let has_problem = self.contrast.is_some() || !self.recommendation.edits.is_empty();
+        if has_problem { tr!("What goes wrong") } else { tr!("What the tests show") }
+    }
+
+    pub(super) fn change_heading(&self) -> Text {
+        match self.code.stores[..] {
+            [] => tr!("What to change"),
+            _ => tr!("What to change ({stores})", stores = self.code.stores),
+        }
+    }
+
+    /// Iterates over the assumptions, as sentences.
+    pub(super) fn assumptions(&self) -> impl Iterator<Item = Text> {
+        self.recommendation.relies_on.iter().map(|clause| tr!("{result}.", result = capitalized(clause)))
+    }
+
+    pub(super) fn tone(&self) -> TextTone {
         match self.recommendation.action {
             _ if !self.recommendation.passes => TextTone::Error,
             RecommendationKind::Stay => TextTone::Success,
@@ -57,7 +67,7 @@ impl DesignReport {
         }
     }
 
-    fn write_problem(&self, doc: &mut Document) {
+    pub(super) fn write_problem(&self, doc: &mut Document) {
         self.recommendation.reasons.iter().for_each(|reason| doc.paragraph(reason));
         if self.recommendation.edits.is_empty() {
             doc.paragraph(&self.recommendation.result);

@@ -12,6 +12,8 @@ pub use problem::Diagnosis;
 pub(crate) use problem::notice;
 mod recommendation;
 pub use recommendation::{Recommendation, RecommendationKind, RecommendedEdit};
+mod slides;
+pub use slides::DesignSlide;
 mod summary;
 pub use summary::{DesignCell, DesignReport, SystemReport};
 mod margins;

@@ -51,6 +51,9 @@ pub struct DesignReport {
     pub stopped: Option<StopReason>,
     /// The code of the recommended design.
     pub code: DesignCode,
+    /// The code of the current system.
+    #[serde(skip)]
+    pub current_code: Box<DesignCode>,
     /// The scenario of the recommended design, with the comments of the user's file.
     #[serde(skip)]
     pub fixed_scenario: String,
@@ -147,6 +150,7 @@ impl DesignReport {
             is_complete: review.stage == Stage::Done,
             stopped,
             code: DesignCode::new(&current.system, &recommended.system).unwrap_or_default(),
+            current_code: DesignCode::new(&current.system, &current.system).unwrap_or_default().into(),
             fixed_scenario: if review.best() == 0 {
                 source.to_owned()
             } else {
