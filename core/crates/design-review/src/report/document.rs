@@ -73,7 +73,7 @@ impl DesignReport {
             doc.paragraph(&self.recommendation.result);
         }
         if let Some(contrast) = &self.contrast {
-            doc.in_full(|doc| doc.picture(contrast.before.scene()));
+            doc.in_full(|doc| doc.picture(contrast.scenes().0));
         }
     }
 
@@ -82,14 +82,18 @@ impl DesignReport {
         self.code.write(doc);
         doc.gap();
         doc.paragraph(&recommendation.result);
-        if let Some(after) = self.contrast.as_ref().and_then(|contrast| contrast.after.as_ref()) {
-            doc.in_full(|doc| doc.picture(after.scene()));
-        }
+        doc.in_full(|doc| self.draw_run_after_change(doc));
         // The purpose of a single edit is the cure of what goes wrong.
         if recommendation.edits.len() > 1 {
             doc.bullets(recommendation.edits.iter().map(|edit| &edit.without));
         }
         recommendation.fallback.iter().for_each(|fallback| doc.paragraph(fallback.clone()));
+    }
+
+    pub(super) fn draw_run_after_change(&self, doc: &mut Document) {
+        if let Some((_, Some(after))) = self.contrast.as_ref().map(|contrast| contrast.scenes()) {
+            doc.picture(after);
+        }
     }
 
     fn write_evidence(&self, doc: &mut Document, results: Table) {

@@ -8,6 +8,7 @@ use locklab_edits::wording::join_with_and;
 use locklab_history::ClientStep;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::FaultKind;
+use locklab_view::Scene;
 
 use super::rounding::with_round_faults;
 use super::wording::{data_name, paragraph};
@@ -52,6 +53,15 @@ impl Contrast {
         let after = repeated.and_then(|repeated| run(&best.system, &repeated));
         let faults = trial.scenario.faults.iter().map(|fault| fault.kind.clone()).collect();
         Some(Contrast { story: story(&current.system, trial, &before), before, after, condition, harm, faults })
+    }
+
+    /// Returns the pictures of the runs before and after the change, on one time axis.
+    pub(super) fn scenes(&self) -> (Scene, Option<Scene>) {
+        let (mut before, mut after) = (self.before.scene(), self.after.as_ref().map(CheckedRun::scene));
+        if let Some(after) = &mut after {
+            Scene::share_axis([&mut before, after]);
+        }
+        (before, after)
     }
 
     /// Returns whether the example has a fault like that of `mode`.

@@ -67,7 +67,7 @@ impl DesignReport {
         Some(DesignSlide::new(tr!("The same test after the change"), |doc| {
             doc.heading(after.report.headline(&after.history).text());
             doc.paragraph(paragraph(after.totals().into_iter().chain([result.clone()])));
-            doc.picture(after.scene());
+            self.draw_run_after_change(doc);
         }))
     }
 
