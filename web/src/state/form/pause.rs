@@ -33,7 +33,7 @@ pub(super) fn set_pause(scenario: &mut Scenario, length: Span) {
     }
 }
 
-pub(super) fn is_pause(fault: &Fault) -> bool {
+fn is_pause(fault: &Fault) -> bool {
     matches!(fault.kind, FaultKind::Pause { worker_only: false, .. })
 }
 

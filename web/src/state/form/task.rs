@@ -8,8 +8,6 @@ use locklab_core::i18n::Text;
 use locklab_core::scenario::{ResourceStore, Scenario, Starter, Trigger};
 use locklab_core::tr;
 
-use super::pause::is_pause;
-
 /// Each starter's name and design. They are parsed once, because every rendering of the form looks for its task.
 static DESIGNS: LazyLock<Vec<(&str, Scenario)>> =
     LazyLock::new(|| Starter::all().map(|starter| (starter.name, as_design(starter.harmful.scenario()))).collect());
@@ -88,9 +86,8 @@ impl Default for Task {
     }
 }
 
-/// Removes what is about the built-in example, and the faults that the form could not show.
-fn as_design(mut starter: Scenario) -> Scenario {
-    starter.faults.retain(is_pause);
+/// Removes what is about the built-in example.
+fn as_design(starter: Scenario) -> Scenario {
     let (question, takeaway, source, expectations) = Default::default();
     Scenario { title: tr!("Our design"), question, takeaway, source, expectations, ..starter }
 }
