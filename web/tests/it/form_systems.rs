@@ -1,8 +1,11 @@
 //! Real systems, entered with the form alone. Each review tests one failure mode, to be quick.
 
+use locklab_core::api::Job;
 use locklab_core::compare::FailureMode;
-use locklab_core::design_review::{Budget, DesignRequest};
+use locklab_core::design_review::{Budget, DesignJob, DesignRequest};
 use locklab_core::history::ClientStep;
+use locklab_core::i18n::Language;
+use locklab_core::view::document::Document;
 use locklab_web::worker::{JobRequest, WorkerMessage};
 use locklab_web::{FormEdit, State, StepEdit};
 
@@ -25,6 +28,25 @@ fn assert_says(state: &State, phrases: &[&str]) {
     let last = run_job(&JobRequest::Design(quick_request(state))).pop();
     let Some(WorkerMessage::Design(page)) = last else { panic!("{last:?}") };
     let (answer, _evidence) = page.markdown.english().split_once("All results").unwrap();
+    assert_in_order(answer, phrases);
+}
+
+/// Checks what is said before a cure is sought, which takes much less time.
+#[track_caller]
+fn assert_diagnosis(state: &State, phrases: &[&str]) {
+    let mut job = DesignJob::new(&quick_request(state)).unwrap();
+    loop {
+        let batch = job.next_batch();
+        if let Some(diagnosis) = job.take_diagnosis() {
+            return assert_in_order(&Document::build(|doc| diagnosis.write(doc)).markdown(Language::English), phrases);
+        }
+        assert!(!batch.is_empty(), "nothing goes wrong");
+        batch.into_iter().for_each(|task| job.record(job.execute(task, &mut |_| None)));
+    }
+}
+
+#[track_caller]
+fn assert_in_order(answer: &str, phrases: &[&str]) {
     let mut rest = answer;
     for phrase in phrases {
         (_, rest) = rest.split_once(phrase).unwrap_or_else(|| panic!("no {phrase:?} in\n{answer}"));
@@ -43,9 +65,9 @@ fn redisson_with_a_lease_time_has_no_watchdog() {
         ("work", "35s"),
         ("pause", ""),
     ];
-    assert_says(
+    assert_diagnosis(
         &filled_in("spend", &answers),
-        &["lease of 30 s is too short for 35 s of work", "oversold", "What to change"],
+        &["Even without a fault", "lease of 30 s is too short for 35 s of work", "oversold"],
     );
 }
 
@@ -53,9 +75,9 @@ fn redisson_with_a_lease_time_has_no_watchdog() {
 fn a_nightly_mail_can_go_out_twice() {
     let answers = [
         ("lock.kind", "set-nx-ex"),
-        ("ttl", "5m"),
+        ("ttl", "5s"),
         ("if_taken", "give-up"),
-        ("work", "10m"),
+        ("work", "10s"),
         ("has_call", "true"),
         ("call_key", "impossible"),
         ("is_retried", "false"),
@@ -69,7 +91,7 @@ fn a_nightly_mail_can_go_out_twice() {
 fn a_payment_with_an_idempotency_key_is_charged_once() {
     let state =
         filled_in("pending-item", &[("lock.kind", "redis-py"), ("ttl", "30s"), ("work", "3s"), ("call_key", "sent")]);
-    assert_says(&state, &["no call took effect twice", "What to change"]);
+    assert_diagnosis(&state, &["A long pause can", "no call took effect twice"]);
     let marks_it_paid = edit(&state, FormEdit::Answer("resource.idempotency_key", "true".into()));
     assert_says(
         &marks_it_paid,

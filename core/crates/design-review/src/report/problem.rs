@@ -10,14 +10,13 @@ use super::margins::safe_pause;
 use super::purpose::purpose;
 use super::risk::{Risk, harm_phrase};
 use super::wording::{join_with_or, list, paragraph, titles};
-use crate::condition::Group;
 use crate::expected::Expected;
 use crate::{Condition, Review, ReviewedSystem};
 
 /// What is wrong with the user's design, which is known long before its cure.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Diagnosis {
-    /// The main risk, in a sentence.
+    /// The risk that the example shows, in a sentence.
     pub summary: Text,
     /// What the user's own lease, work and pauses have to do with it.
     numbers: Option<Text>,
@@ -27,10 +26,11 @@ pub struct Diagnosis {
 impl Diagnosis {
     pub(crate) fn new(review: &Review) -> Option<Diagnosis> {
         let current = &review.entries[0];
+        let example = Contrast::new(review, current)?;
         Some(Diagnosis {
-            summary: main_risk(review)?,
+            summary: risk_in(&example, current).sentence(&current.system),
             numbers: short_lease(current).or_else(|| own_faults(review)),
-            example: Contrast::new(review, current)?,
+            example,
         })
     }
 
@@ -63,18 +63,18 @@ pub(super) fn problem(review: &Review, contrast: Option<&Contrast>) -> Vec<Text>
 }
 
 /// Says what is wrong with the user's design, before a cure is known.
-fn main_risk(review: &Review) -> Option<Text> {
+pub(crate) fn notice(review: &Review) -> Option<Text> {
     let current = &review.entries[0];
     let mut risk = Risk::all(current, |finding| review.criteria.harm(finding)).into_iter().next()?;
-    // A failure mode has a name, and the faults in the file have none.
-    risk.conditions.sort_by_key(|condition| condition.group() == Group::Own);
     risk.conditions.truncate(1);
-    Some(risk.sentence(&current.system))
+    Some(paragraph([risk.sentence(&current.system), tr!("Looking for a cure.")]))
 }
 
-/// Returns the [`main_risk`] as a note on the review's progress.
-pub(crate) fn notice(review: &Review) -> Option<Text> {
-    Some(paragraph([main_risk(review)?, tr!("Looking for a cure.")]))
+/// Returns the risk that `example` shows. A fault from the file is named after a failure mode like it, if there is one.
+fn risk_in(example: &Contrast, current: &ReviewedSystem) -> Risk {
+    let mut harmful = current.findings.iter().filter(|it| it.has(example.harm)).map(|it| it.condition);
+    let named = harmful.find(|it| *it == Condition::NoFault || it.mode().is_some_and(|mode| example.shows(mode)));
+    Risk { harm: example.harm, conditions: vec![named.unwrap_or(example.condition)] }
 }
 
 fn short_lease(current: &ReviewedSystem) -> Option<Text> {
