@@ -125,4 +125,5 @@ fn a_cache_is_read_again_under_the_lock() {
 #[test]
 fn the_stated_pause_is_answered_before_a_longer_one_is_shown() {
     assert_says(&filled_in("edit-value", &[("pause", "2s")]), &["Your pauses of 2 s are safe", "was paused for"]);
+    assert_diagnosis(&filled_in("pending-item", &[("pause", "2s")]), &["Your pauses of 2 s fit", "crashed"]);
 }

@@ -117,7 +117,10 @@ fn own_faults(review: &Review) -> Option<Text> {
             pause,
             margin
         )),
-        _ => (are_safe && !review.passes(current)).then(|| tr!("The faults that you expect did no damage.")),
+        Some((pause, margin)) => {
+            Some(tr!("Your pauses of {pause} fit in the lease, which survives up to {margin}.", pause, margin))
+        }
+        None => (are_safe && !review.passes(current)).then(|| tr!("The faults that you expect did no damage.")),
     }
 }
 
