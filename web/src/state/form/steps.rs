@@ -5,7 +5,7 @@
 
 use locklab_core::api::Error;
 use locklab_core::history::{ClientStep, ResourceKind, UpdateOptions};
-use locklab_core::scenario::{ClientSettings, ResourceStore, Scenario, Trigger};
+use locklab_core::scenario::{ClientSettings, Milestone, ResourceStore, Scenario, Trigger};
 use locklab_core::time::Span;
 
 use super::pause::critical_moment;
@@ -176,7 +176,12 @@ fn move_stranded_faults(scenario: &mut Scenario) {
             && let Some(client) = scenario.clients.get(usize::from(client.0))
             && !milestone.is_reachable(&client.steps)
         {
-            *milestone = critical_moment(&client.steps);
+            // A crash comes last, because no pause can follow it.
+            *milestone = match fault.kind.is_crash() {
+                true if Milestone::Wrote.is_reachable(&client.steps) => Milestone::Wrote,
+                true => Milestone::Finished,
+                false => critical_moment(&client.steps),
+            };
         }
     }
 }
