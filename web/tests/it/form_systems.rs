@@ -75,16 +75,16 @@ fn redisson_with_a_lease_time_has_no_watchdog() {
 fn a_nightly_mail_can_go_out_twice() {
     let answers = [
         ("lock.kind", "set-nx-ex"),
-        ("ttl", "5s"),
+        ("ttl", "5m"),
         ("if_taken", "give-up"),
-        ("work", "10s"),
+        ("work", "10m"),
         ("has_call", "true"),
         ("call_key", "impossible"),
         ("is_retried", "false"),
         ("resource.stored_in", "mysql"),
         ("resource.name", "invoices"),
     ];
-    assert_says(&filled_in("pending-item", &answers), &["claim the job", "made the same call again", "What to change"]);
+    assert_diagnosis(&filled_in("pending-item", &answers), &["Even without a fault", "made the same call again"]);
 }
 
 #[test]
