@@ -44,8 +44,20 @@ impl Contrast {
     pub(super) fn new(review: &Review, best: &ReviewedSystem) -> Option<Contrast> {
         let current = &review.entries[0];
         let failures = Failure::all(review, current);
-        let Failure { condition, harm, trial } =
+        let failure =
             failures.min_by_key(|it| (!it.is_cured_in(review, best), it.trial.rival().is_some(), it.importance()))?;
+        Contrast::of(failure, current, best)
+    }
+
+    /// Picks the most important harm, while no cure is known.
+    pub(super) fn without_cure(review: &Review) -> Option<Contrast> {
+        let current = &review.entries[0];
+        let failure = Failure::all(review, current).min_by_key(|it| (it.importance(), it.trial.rival().is_some()))?;
+        Contrast::of(failure, current, current)
+    }
+
+    fn of(failure: Failure<'_>, current: &ReviewedSystem, best: &ReviewedSystem) -> Option<Contrast> {
+        let Failure { condition, harm, trial } = failure;
         let rounded = condition.mode().and_then(|_| with_round_faults(current.runnable()?, trial));
         let trial = rounded.as_ref().unwrap_or(trial);
         let before = run(&current.system, trial)?;

@@ -26,7 +26,7 @@ pub struct Diagnosis {
 impl Diagnosis {
     pub(crate) fn new(review: &Review) -> Option<Diagnosis> {
         let current = &review.entries[0];
-        let example = Contrast::new(review, current)?;
+        let example = Contrast::without_cure(review)?;
         Some(Diagnosis {
             summary: risk_in(&example, current).sentence(&current.system),
             numbers: short_lease(current).or_else(|| own_faults(review)),
