@@ -1,6 +1,7 @@
 //! The first lines of a run: what happened, why, and the fix.
 
 use expect_test::{expect, expect_file};
+use locklab_core::api::explore::ExploreRequest;
 use locklab_core::api::{self, CheckedRun, RunResult, RunSpec, ScenarioSource};
 use locklab_core::checker::{RunVerdict, Setback};
 use locklab_core::scenario::library;
@@ -175,4 +176,19 @@ fn a_misuse_of_a_sound_lock_is_told_as_it_happened() {
     assert!(split.contains("unlocked between its read and its write"), "{split}");
     let unbalanced = with_steps("['lock', 'lock', 'read', 'write', 'unlock']");
     assert!(!unbalanced.contains("gave up the lock") && !unbalanced.contains("Stop the renewal"), "{unbalanced}");
+}
+
+#[test]
+fn a_deadlock_of_locking_reads_is_in_the_headline_of_a_run_and_of_a_search() {
+    let text = r#"
+        lock.kind = "none"
+        resource = { kind = "ledger", stored_in = "postgresql", cells = ["a", "b"] }
+        client = [
+            { name = "A", steps = ["begin", "read a for-update", "1s", "read b for-update", "write a", "commit"] },
+            { name = "B", steps = ["begin", "read b for-update", "1s", "read a for-update", "write a", "commit"] },
+        ]"#;
+    expect![[""]].assert_eq(&answer(text));
+    let late = format!("title = 'test'{}", text.replace(r#""B","#, "'B', starts = '1m',"));
+    let search = api::explore(&ExploreRequest::new(RunSpec::new(ScenarioSource::new("test", &late)))).unwrap();
+    expect![[""]].assert_eq(search.headline().english());
 }

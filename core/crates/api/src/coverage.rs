@@ -39,7 +39,8 @@ impl CoverageReport {
     pub fn new(coverage: &Coverage, header: &Header) -> CoverageReport {
         // A lock without a watchdog can still be renewed by its caller, so list a renewal whenever one occurred.
         let is_relevant = |situation: &Situation| {
-            situation.applies_to(header) || (*situation == Situation::Renewal && coverage.has_reached(*situation))
+            situation.applies_to(header)
+                || (matches!(situation, Situation::Renewal | Situation::StoreError) && coverage.has_reached(*situation))
         };
         let situations = Situation::ALL.into_iter().filter(is_relevant);
         let (reached, not_reached) = situations.partition(|situation| coverage.has_reached(*situation));

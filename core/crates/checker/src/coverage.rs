@@ -26,23 +26,28 @@ pub enum Situation {
     BareQuorum,
     /// A write reached the resource while the lock was not protecting it, for example after a takeover.
     DataAtRisk,
+    /// A store answered with an error, such as a deadlock. No property forbids that.
+    StoreError,
 }
 
 impl Situation {
     /// All situations, in display order.
-    pub const ALL: [Situation; 6] = [
+    pub const ALL: [Situation; 7] = [
         Situation::Acquisition,
         Situation::Contention,
         Situation::Takeover,
         Situation::Renewal,
         Situation::BareQuorum,
         Situation::DataAtRisk,
+        Situation::StoreError,
     ];
 
     /// Returns whether the situation can arise, and be observed, with this lock.
     pub fn applies_to(self, header: &Header) -> bool {
         match self {
             Situation::Contention => true,
+            // A run without one has left nothing untested.
+            Situation::StoreError => false,
             Situation::DataAtRisk => !header.has_only_work(),
             Situation::Acquisition => header.guarantees.exclusion,
             Situation::Takeover => header.guarantees.exclusion && header.untracked().is_none(),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use locklab_history::wire::{ClientId, LockId, NodeId};
-use locklab_history::{ClientEvent, Effect, EventKind, FaultEvent, GrantEvent, Header, LockEvent, Phase};
+use locklab_history::{ClientEvent, Effect, EventKind, FaultEvent, GrantEvent, Header, LockEvent, Outcome, Phase};
 use smallvec::SmallVec;
 
 use super::state::RunState;
@@ -60,6 +60,9 @@ impl CoverageTracker {
 
     /// Processes an event. `before` is the run state immediately before it.
     pub fn step(&mut self, before: &RunState, event: &EventKind) {
+        if matches!(event, EventKind::Effect(effect) if matches!(effect.outcome, Outcome::Failed { .. })) {
+            self.coverage.mark_reached(Situation::StoreError);
+        }
         match event {
             EventKind::Sent { location: Some(location), .. } => self.coverage.mark_line_run(location.line),
             EventKind::Executed { client: Some(_), phase: Phase::Renew, .. } => {

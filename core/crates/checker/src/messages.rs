@@ -121,6 +121,7 @@ impl Situation {
             Situation::Takeover => tr!("taking over an unreleased lock"),
             Situation::Renewal => tr!("lease renewal"),
             Situation::BareQuorum => tr!("holding only the smallest majority of nodes"),
+            Situation::StoreError => tr!("an error from the store"),
             Situation::DataAtRisk => tr!("a write that the lock did not protect"),
         }
     }

@@ -25,8 +25,8 @@ pub enum Setback {
     Failed {
         /// The client.
         client: ClientId,
-        /// What was rejected last.
-        effect: EffectId,
+        /// What was rejected last, or `None` for a request that has no effect, such as a locking read.
+        effect: Option<EffectId>,
         /// How often the operation was rejected.
         rejections: u64,
     },

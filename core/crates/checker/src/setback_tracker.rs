@@ -55,7 +55,7 @@ struct Attempts {
     locked_out: Option<ClientId>,
     behind: Option<IdleId>,
     holder: Option<ClientId>,
-    rejections: Vec<(ClientId, EffectId)>,
+    rejections: Vec<(ClientId, Option<EffectId>)>,
 }
 
 struct Tracker {
@@ -164,11 +164,12 @@ impl Tracker {
         match event {
             EventKind::Client { client, event } => self.record_client(*client, event),
             EventKind::Effect(effect) => {
-                let Some(id) = effect.id else { return };
-                let attempts = self.operations.entry(id.operation).or_default();
+                let current = self.current.get(&effect.client).copied();
+                let Some(operation) = effect.id.map(|id| id.operation).or(current) else { return };
+                let attempts = self.operations.entry(operation).or_default();
                 attempts.is_refused |= effect.outcome == Outcome::Refused;
                 if matches!(effect.outcome, Outcome::Rejected { .. } | Outcome::Failed { .. }) {
-                    attempts.rejections.push((effect.client, id));
+                    attempts.rejections.push((effect.client, effect.id));
                 }
             }
             _ => {}

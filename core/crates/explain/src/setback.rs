@@ -10,7 +10,7 @@ use crate::trace::Trace;
 /// Returns what the headline does not say already.
 pub fn explain(trace: &Trace, setback: Setback) -> Option<Text> {
     if let Setback::Failed { client, effect, .. } = setback {
-        return store_error(trace, effect).or_else(|| futile_retry(trace, client, effect));
+        return store_error(trace, client, effect).or_else(|| futile_retry(trace, client, effect?));
     }
     let lease = setback.idle_lease()?;
     let name = trace.name(lease.holder);
@@ -23,9 +23,10 @@ pub fn explain(trace: &Trace, setback: Setback) -> Option<Text> {
     }
 }
 
-/// Quotes the error, such as a deadlock, that the last attempt at an effect got.
-fn store_error(trace: &Trace, id: EffectId) -> Option<Text> {
-    let last = trace.requests(0..NEVER).rfind(|request| request.effect.id == Some(id))?;
+/// Quotes the error, such as a deadlock, with which the store last turned down such a request.
+fn store_error(trace: &Trace, client: ClientId, id: Option<EffectId>) -> Option<Text> {
+    let mut attempts = trace.requests(0..NEVER).filter(|it| (it.effect.client, it.effect.id) == (client, id));
+    let last = attempts.rfind(|it| matches!(it.effect.outcome, Outcome::Rejected { .. } | Outcome::Failed { .. }))?;
     let Outcome::Failed { error } = &last.effect.outcome else { return None };
     Some(tr!("The store answered `{error}`.", error))
 }

@@ -14,6 +14,14 @@ impl ExploreReport {
     pub fn headline(&self) -> Text {
         match self.contradiction() {
             Some(contradiction) => tr!("{finding}, but {contradiction}", finding = self.conclusion(), contradiction),
+            None if self.verdict != SearchVerdict::Violated
+                && self.coverage.reached.contains(&Situation::StoreError) =>
+            {
+                tr!(
+                    "{finding}, but some requests got a deadlock or another error from the store",
+                    finding = self.conclusion()
+                )
+            }
             None => self.conclusion(),
         }
     }

@@ -22,7 +22,12 @@ impl Setback {
             Setback::Skipped { skipped, total, .. } => {
                 tr!("{skipped} of {total} runs was skipped" | "{skipped} of {total} runs were skipped", skipped, total)
             }
-            Setback::Failed { effect, .. } => tr!("{effect} failed", effect = effect_name(header, effect)),
+            Setback::Failed { client, effect: None, .. } => {
+                tr!("{name}'s request failed", name = header.client_name(client))
+            }
+            Setback::Failed { effect: Some(effect), .. } => {
+                tr!("{effect} failed", effect = effect_name(header, effect))
+            }
             Setback::LongWait { client, waited, .. } => {
                 tr!("{name} waited {time}", name = header.client_name(client), time = Rounded(waited).span())
             }
