@@ -65,7 +65,33 @@ pub(super) fn with_room(scenario: &Scenario, room: impl Fn(usize, i64) -> i64) -
             _ => {}
         }
     }
+    for rows in 0..scenario.resources.len() {
+        if let Some(stock) = counter_of(scenario, rows) {
+            supplied.resources[rows].bound = Some(Bound::At(supplied.resources[stock].initial));
+        }
+    }
     supplied
+}
+
+/// Returns the stock that counts the free places of some rows, as `seats` does for `bookings`. It starts at their
+/// limit, and nothing else enforces that limit: each plain insert takes one item, and nobody counts the rows.
+fn counter_of(scenario: &Scenario, rows: usize) -> Option<usize> {
+    let (resource, owners) = (&scenario.resources[rows], resource_indexes(scenario));
+    if resource.kind != ResourceKind::Rows || resource.unique_index {
+        return None;
+    }
+    let count = |client: &ClientSettings, index: usize, is_wanted: fn(&ClientStep) -> bool| {
+        let cells = client.steps.iter().filter(|step| is_wanted(step)).filter_map(|step| step.cell(client.cell));
+        cells.filter(|cell| owners[usize::from(cell.0)] == index).count()
+    };
+    scenario.resources.iter().enumerate().position(|(index, stock)| {
+        (stock.kind, Some(stock.initial), stock.cells.len())
+            == (ResourceKind::Stock, resource.bound_value(), resource.cells.len())
+            && scenario.clients.iter().all(|client| {
+                count(client, rows, |step| !matches!(step, ClientStep::Insert { is_checked: false, .. })) == 0
+                    && count(client, rows, |_| true) == count(client, index, |step| step.is_update())
+            })
+    })
 }
 
 fn updates_cell_twice(client: &ClientSettings) -> bool {
