@@ -95,5 +95,5 @@ fn a_click_after_the_end_of_the_story_changes_nothing() {
 #[test]
 fn a_presented_run_keeps_its_heading_and_the_commands_that_its_slides_have_named() {
     let text = text_of(&open("lessons/01-get-then-del/99").apply(PRESENT).export_picture(None));
-    assert!(text.contains("Fix: compare and delete") && text.contains("@release"), "{text}");
+    assert!(text.contains("Fix: compare and delete") && text.contains("unlocks"), "{text}");
 }

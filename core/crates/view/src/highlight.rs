@@ -134,7 +134,9 @@ fn highlight(index: usize, report: &Report, header: &Header) -> Highlight {
         None => [tr!(" forever"), tr!(" forever")],
     };
     let clients = names::clients(header, &violation.clients);
-    let involved = if clients.is_empty() { Text::default() } else { tr!(" ({clients})", clients) };
+    let mut distinct = clients.clone();
+    distinct.dedup();
+    let involved = if clients.is_empty() { Text::default() } else { tr!(" ({clients})", clients = distinct) };
     let summary = describe(violation, report, header, &clients);
     let detail = tr!("{summary}{duration}", summary, duration);
     Highlight {

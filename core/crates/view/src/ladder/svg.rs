@@ -172,7 +172,7 @@ fn symbol_name(symbol: Symbol) -> Option<Text> {
     Some(match symbol {
         Symbol::Lease => tr!("owns the key"),
         Symbol::Stuck => tr!("legend" => "stuck"),
-        Symbol::Work => tr!("working"),
+        Symbol::Work => tr!("bar" => "working"),
         Symbol::Waiting => tr!("waiting"),
         Symbol::Overlap => tr!("two holders"),
         Symbol::Release => tr!("late release"),

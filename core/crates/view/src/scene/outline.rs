@@ -22,6 +22,8 @@ pub struct Outline {
     pub omitted: BTreeSet<Element>,
     /// Plainer labels, such as "lock expires" for "expired".
     pub labels: BTreeMap<Element, Text>,
+    /// What a command did, such as "renews", in place of its name and its reply.
+    pub results: BTreeMap<Element, Text>,
     /// The faults that are drawn on the lane of their machine instead of the fault lane.
     pub moved: BTreeMap<Element, LaneId>,
     /// For each entry into the critical section with a valid lease, the lane of that lease. A grant is drawn as an
@@ -44,6 +46,7 @@ impl Builder<'_> {
             self.scene.highlights.iter().any(|violation| violation.property == Property::NoLostUpdate);
         for (element, exchange) in (0..).map(Element::Exchange).zip(&self.scene.exchanges) {
             outline.labels.extend(self.write_label(exchange).map(|label| (element, label)));
+            outline.results.extend(self.command_result(exchange).map(|result| (element, result)));
             if !self.is_essential(element, exchange, has_lost_update) {
                 outline.omitted.insert(element);
             }
@@ -75,6 +78,26 @@ impl Builder<'_> {
             Some(token) => tr!("write with {token}: accepted", token),
             None => tr!("{name} writes", name = self.scene.lanes[usize::from(exchange.client.0)].name),
         })
+    }
+
+    /// Says what a release or a renewal did. Beside the data, a reply such as 1 would look like a value.
+    fn command_result(&self, exchange: &Exchange) -> Option<Text> {
+        let EventKind::Executed { phase, command, reply, .. } =
+            &self.history.events[exchange.executed?.event as usize].kind
+        else {
+            return None;
+        };
+        if exchange.is_lost() || reply.as_ref()?.error_code().is_some() {
+            return None;
+        }
+        let is_script = command.script_digest().is_some();
+        match phase {
+            Phase::Release if exchange.changed_holder && !is_script => Some(exchange.label.clone()),
+            Phase::Release if exchange.changed_holder => Some(tr!("unlocks")),
+            Phase::Release if is_script && !exchange.changed_key => Some(tr!("unlock: no effect")),
+            Phase::Renew if exchange.changed_key => Some(tr!("renews")),
+            _ => None,
+        }
     }
 
     /// Returns whether the outline keeps a request. It omits some reads, and commands unless they end another's lease.
@@ -197,7 +220,7 @@ impl Builder<'_> {
 
     fn bar_label(&self, bar: &Bar) -> Option<Text> {
         match bar.kind {
-            BarKind::Section => Some(tr!("working")),
+            BarKind::Section => Some(tr!("bar" => "working")),
             BarKind::Waiting => {
                 Some(self.key_at(bar.from).map_or_else(|| tr!("waiting"), |key| tr!("waiting for {key}", key)))
             }

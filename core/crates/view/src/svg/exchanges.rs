@@ -244,9 +244,10 @@ impl Renderer<'_> {
         if is_under_way && self.has_happened(visible_from(exchange)) {
             return label.to_owned();
         }
+        let plain = self.scene.outline.results.get(&Element::Exchange(index as u32)).filter(|_| self.is_simple());
         match exchange.fan {
             Some(fan) => self.localize(&self.scene.fans[fan as usize].label).to_owned(),
-            None if exchange.is_command() => self.localize(&exchange.label_with_reply()).to_owned(),
+            None if exchange.is_command() => self.localize(plain.unwrap_or(&exchange.label_with_reply())).to_owned(),
             None => label.to_owned(),
         }
     }

@@ -17,6 +17,9 @@ pub(super) const NAME_GAP: i64 = 12;
 const BAR_GAP: i64 = 2;
 const LANE_GAP: i64 = 3;
 
+/// On a narrower plot, the labels of reads and writes need another row.
+const MIN_WIDE_PLOT: i64 = 400;
+
 /// With more lanes than this, there are fewer rows for labels.
 const MAX_ROOMY_LANES: usize = 6;
 
@@ -118,6 +121,9 @@ pub(super) fn layout(scene: &Scene, options: &Options, axis: &Axis) -> Layout {
         }
         let has_few_lanes = shown.len() <= MAX_ROOMY_LANES;
         let mut bounds = lane_bounds(scene, *lane, y, options.spacing, has_few_lanes);
+        if !is_compact && width < MIN_WIDE_PLOT && owner(*lane).receives_effects() {
+            bounds.bottom += ROW_HEIGHT;
+        }
         // Where height is scarce, a badge shares the row of the labels.
         if (has_few_lanes || !is_compact) && badges.iter().any(|badge| badge.store == *lane) {
             bounds.bottom += BADGE_HEIGHT;
