@@ -6,7 +6,7 @@ use locklab_core::tr;
 use locklab_core::view::{Ladder, LadderRow};
 use yew::{Callback, Html, InputEvent, Properties, classes, component, html};
 
-use super::header::guide_url;
+use super::header::{guide_url, story_url};
 use super::prose::inline_about;
 use crate::browser::input;
 use crate::messages::messages;
@@ -32,7 +32,10 @@ pub fn ShowcaseView(properties: &ShowcaseProperties) -> Html {
     let axis = strips.pop();
     html! {
         <section class="showcase">
-            <h2>{ showcase.mishap.headline().in_language(language) }</h2>
+            <div class="showcase-top">
+                <h2>{ showcase.mishap.headline().in_language(language) }</h2>
+                <a class="primary" href={story_url(language)}>{ messages.to_story }</a>
+            </div>
             <div class="pills" role="group" aria-label={messages.mishaps}>
                 for (mishap, name, label) in Mishap::ALL {
                     <button type="button" data-mishap={name} aria-pressed={(mishap == showcase.mishap).to_string()}
