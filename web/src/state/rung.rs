@@ -42,13 +42,13 @@ impl Rung {
         Rung {
             lock: "v4",
             name: msg!("v4"),
-            commands: msg!("+ Lua release"),
+            commands: msg!("v3 + Lua unlock"),
             record: [Survives, Survives, Survives, Fails, Fails, Fails],
         },
         Rung {
             lock: "v5",
             name: msg!("v5"),
-            commands: msg!("+ watchdog"),
+            commands: msg!("v4 + watchdog"),
             record: [Survives, Survives, Survives, Survives, Fails, Fails],
         },
         Rung {
@@ -60,7 +60,7 @@ impl Rung {
         Rung {
             lock: "fenced",
             name: msg!("Fencing"),
-            commands: msg!("+ INCR token"),
+            commands: msg!("v4 + INCR token"),
             record: [Survives, Survives, Survives, Survives, Survives, Fails],
         },
         Rung {

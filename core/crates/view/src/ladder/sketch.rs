@@ -102,8 +102,30 @@ impl Run<'_> {
             BarKind::Lease => Some(self.lease(bar, Item { track: Track::Key(bar.row), ..item(Symbol::Lease) })),
             BarKind::Section => Some(Item { labels: self.first_read(bar).into_iter().collect(), ..item(Symbol::Work) }),
             BarKind::Work if !self.scene.has_sections(bar.lane) => Some(item(Symbol::Work)),
+            BarKind::Paused if self.stops_watchdog(bar) => Some(
+                item(Symbol::Pause)
+                    .labelled(tr!("{paused}, watchdog too", paused = bar.label))
+                    .labelled(bar.label.clone()),
+            ),
             BarKind::Paused => Some(item(Symbol::Pause).labelled(bar.label.clone())),
             BarKind::Waiting if bar.from.time < until => Some(item(Symbol::Waiting).labelled(tr!("waiting"))),
+            _ => None,
+        }
+    }
+
+    fn stops_watchdog(&self, pause: &Bar) -> bool {
+        self.history.header.has_watchdog
+            && matches!(self.event(pause.from), EventKind::Fault(FaultEvent::Paused { worker_only: false, .. }))
+    }
+
+    /// Says whether a client crashed in the middle of an acquire, or just after a write.
+    fn describe_crash(&self, client: ClientId, at: Point) -> Option<Text> {
+        let is_own = |lane| self.track(lane) == client_track(client);
+        let last = self.scene.exchanges.iter().rfind(|request| request.sent < at && is_own(request.client))?;
+        match last.target {
+            _ if last.received.is_some() => None,
+            ExchangeTarget::Service(Phase::Acquire) => Some(tr!("crashed after {command}", command = last.label)),
+            ExchangeTarget::Write(_) => Some(tr!("(crashed before the reply)")),
             _ => None,
         }
     }
@@ -118,6 +140,11 @@ impl Run<'_> {
             (item, tr!("held by {name}", name))
         };
         let labels = match self.fencing_token(bar) {
+            Some(token) if item.symbol == Symbol::Lease && self.was_issued_before(token, bar) => vec![
+                tr!("{name} · token {token} again", name, token),
+                tr!("#{token} again", token),
+                Text::same(format!("#{token}")),
+            ],
             Some(token) if item.symbol == Symbol::Lease => vec![
                 tr!("{name} · token {token}", name, token),
                 tr!("token {token}", token),
@@ -139,6 +166,12 @@ impl Run<'_> {
             _ => None,
         });
         token.filter(|_| self.history.header.checks_tokens())
+    }
+
+    fn was_issued_before(&self, token: u64, lease: &Bar) -> bool {
+        let mut earlier = self.scene.bars.iter().filter(|bar| bar.kind == BarKind::Lease && bar.from < lease.from);
+        self.report.verdict(Property::FencingMonotonic).is_violated()
+            && earlier.any(|bar| bar.row == lease.row && self.fencing_token(bar) == Some(token))
     }
 
     fn never_has_a_ttl(&self, lease: &Bar) -> bool {
@@ -182,7 +215,11 @@ impl Run<'_> {
         Some(match *fault {
             // Its bar shows it.
             FaultEvent::Paused { .. } => return None,
-            FaultEvent::Crashed { client } => item(client_track(client)).labelled(tr!("crashed")),
+            FaultEvent::Crashed { client } => Item {
+                labels: self.describe_crash(client, mark.at).into_iter().collect(),
+                ..item(client_track(client))
+            }
+            .labelled(tr!("crashed")),
             FaultEvent::Request { client, fault: MessageFault::Delayed(by), .. } => {
                 let request = self
                     .scene
@@ -191,7 +228,9 @@ impl Run<'_> {
                     .rfind(|request| request.sent <= mark.at && self.track(request.client) == client_track(client));
                 let time = Rounded(by);
                 let label = match request {
-                    Some(request) if request.fan.is_some() => tr!("delayed to 1 node"),
+                    Some(request) if request.fan.is_some() => {
+                        tr!("late at 1 of {nodes} nodes", nodes = header.nodes.len() as u64)
+                    }
                     Some(request) if request.target == ExchangeTarget::Service(Phase::Release) => {
                         tr!("release delayed {time}", time)
                     }
@@ -209,6 +248,7 @@ impl Run<'_> {
             }
             FaultEvent::Promoted { .. } => item(Track::Faults).labelled(match self.lease_lost_at(mark.at.time) {
                 Some(name) => tr!("failover: {name}'s key is lost", name),
+                None if !header.guarantees.exclusion => tr!("Redis fails over"),
                 None => tr!("failover"),
             }),
             _ => item(Track::Faults).labelled(mark.label.clone()),
@@ -250,7 +290,11 @@ impl Run<'_> {
         let item = Item::new(Symbol::Release, self.track(request.client), request.tone, at.time);
         let name = &lease.label;
         if request.changed_key && lease.until.time == at.time {
-            return Some(item.labelled(tr!("deletes {name}'s key", name)));
+            let client = &self.scene.lanes[usize::from(request.client.0)].name;
+            return Some(
+                item.labelled(tr!("{client} deletes {name}'s key", client, name))
+                    .labelled(tr!("deletes {name}'s key", name)),
+            );
         }
         // A quorum's clients also release after each attempt that fails, which explains nothing.
         let is_spared = !request.changed_key && request.fan.is_none();

@@ -174,7 +174,7 @@ fn symbol_name(symbol: Symbol) -> Option<Text> {
         Symbol::Stuck => tr!("legend" => "stuck"),
         Symbol::Work => tr!("bar" => "working"),
         Symbol::Waiting => tr!("waiting"),
-        Symbol::Overlap => tr!("two holders"),
+        Symbol::Overlap => tr!("both think they own it"),
         Symbol::Release => tr!("late release"),
         Symbol::Mark(MarkKind::Renewed) => tr!("renewed"),
         Symbol::Mark(MarkKind::Expired) => tr!("lock expires"),
