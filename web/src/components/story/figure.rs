@@ -1,5 +1,6 @@
 //! A picture of the article, with a frame for each slide of its run.
 
+use locklab_core::checker::Property;
 use locklab_core::i18n::Language;
 use locklab_core::time::Time;
 use locklab_core::view::svg::{Options, Spacing};
@@ -41,10 +42,18 @@ pub fn figure(slides: &[Slide], placement: &Placement) -> Html {
 /// Renders the last frame, followed by the others as JSON, from last to first.
 fn drawing(slides: &[Slide], (class, width): (&'static str, u32), placement: &Placement) -> Html {
     let run = slides[0].loaded.run().expect("the deck has checked it");
+    // What happens to the data has a badge, and the text explains an overlap. That leaves only these to a caption.
+    let captions =
+        run.report.violated().any(|property| matches!(property, Property::NoDeadlock | Property::NoWastedWork));
     let frame = |count: usize| {
         let options = still_options(&slides[..count], placement.language).expect("the run has started");
-        let options =
-            Options { width, spacing: Spacing::Roomy, prefix: format!("{}-{width}-", placement.prefix), ..options };
+        let options = Options {
+            width,
+            captions,
+            spacing: Spacing::Roomy,
+            prefix: format!("{}-{width}-", placement.prefix),
+            ..options
+        };
         run.timeline(&options, Some(placement.until), Viewport::default())
     };
     let frames: Vec<String> = (1..=slides.len()).rev().map(frame).collect();
