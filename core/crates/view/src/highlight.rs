@@ -70,6 +70,13 @@ impl Highlight {
     }
 }
 
+impl Scene {
+    /// Returns whether any violation is damage or a stuck lock. If not, nothing is red.
+    pub(crate) fn has_harm(&self) -> bool {
+        self.highlights.iter().any(|highlight| highlight.is_harmful)
+    }
+}
+
 /// Sets each highlight's `event` to an event at its start time, preferably the event that the checker reported. Failing
 /// that, a violation at the resource gets the last write, and any other the last critical section entry or lease end.
 pub(super) fn anchor_to_events(scene: &mut Scene) {

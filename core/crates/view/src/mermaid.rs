@@ -42,7 +42,9 @@ pub fn render(scene: &Scene, language: Language) -> String {
             (None, _) => note_over_all.clone(),
         };
         diagram += &match row.style {
-            Style::Violation => format!("    rect rgba(220, 38, 38, 0.3)\n        {statement}: {text}\n    end\n"),
+            Style::Violation if scene.has_harm() => {
+                format!("    rect rgba(220, 38, 38, 0.3)\n        {statement}: {text}\n    end\n")
+            }
             _ => format!("    {statement}: {text}\n"),
         };
     }

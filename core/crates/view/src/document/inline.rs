@@ -57,10 +57,9 @@ impl TextTone {
 impl From<Ending> for TextTone {
     fn from(ending: Ending) -> TextTone {
         match ending {
-            Ending::Corrupted | Ending::HalfDone | Ending::RunsMissed | Ending::Blocked | Ending::LockFailed => {
-                TextTone::Error
-            }
-            Ending::WorkWasted
+            Ending::Corrupted | Ending::HalfDone | Ending::RunsMissed | Ending::Blocked => TextTone::Error,
+            Ending::LockFailed
+            | Ending::WorkWasted
             | Ending::IntactByLuck
             | Ending::Undecided
             | Ending::NotTested

@@ -187,7 +187,11 @@ impl Painter<'_> {
             let arrow = if is_first_line { row.arrow.as_ref() } else { None };
             arrow.into_iter().for_each(|arrow| used.record_arrow(arrow.kind));
             self.lifelines(&mut canvas, &symbols, arrow, row.style);
-            canvas.put(self.description_at() + if is_first_line { 0 } else { indent }, description, row.style);
+            canvas.put(
+                self.description_at() + if is_first_line { 0 } else { indent },
+                description,
+                self.color(row.style),
+            );
             lines.push(canvas.line());
         }
     }
@@ -215,11 +219,16 @@ impl Painter<'_> {
         // The lanes show their state after the last event before the gap.
         let before = self.scene.times.partition_point(|time| *time < next.at.time).max(1) as u32 - 1;
         if self.in_violation(self.scene.times[before as usize], before) {
-            canvas.put(self.columns.time + 2, "!", Style::Violation);
+            canvas.put(self.columns.time + 2, "!", self.color(Style::Violation));
         }
         let symbols = self.symbols(before, used);
         self.lifelines(&mut canvas, &symbols, None, Style::Plain);
         canvas.line()
+    }
+
+    /// In a run without harm, a violation has the color of a fault.
+    fn color(&self, style: Style) -> Style {
+        if style == Style::Violation && !self.scene.has_harm() { Style::Fault } else { style }
     }
 
     /// Draws `!` during a violation, or `*` for a fault.
@@ -227,7 +236,7 @@ impl Painter<'_> {
         let at = self.columns.time + 2;
         if self.in_violation(row.at.time, row.at.event) || row.style == Style::Violation {
             used.violation = true;
-            canvas.put(at, "!", Style::Violation);
+            canvas.put(at, "!", self.color(Style::Violation));
         } else if row.style == Style::Fault && is_first_line {
             used.fault = true;
             canvas.put(at, "*", Style::Fault);
