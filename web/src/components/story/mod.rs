@@ -128,7 +128,7 @@ fn axis_end(loaded: &LoadedRun, decks: &[Deck]) -> Time {
     let alike = others.filter(|other| {
         other.scenario.faults == loaded.scenario.faults && other.scenario.clients == loaded.scenario.clients
     });
-    alike.filter_map(|other| Some(other.run().ok()?.scene.end)).max().expect("a run is like itself")
+    alike.filter_map(|other| Some(other.run().ok()?.scene.axis_end())).max().expect("a run is like itself")
 }
 
 fn printed_answers(decks: &[Deck], language: Language) -> Html {
