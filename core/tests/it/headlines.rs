@@ -192,3 +192,13 @@ fn a_deadlock_of_locking_reads_is_in_the_headline_of_a_run_and_of_a_search() {
     let search = api::explore(&ExploreRequest::new(RunSpec::new(ScenarioSource::new("test", &late)))).unwrap();
     expect![[""]].assert_eq(search.headline().english());
 }
+
+#[test]
+fn a_request_that_outlives_its_client_is_not_called_delayed() {
+    let text = r#"
+        lock = { kind = "token-lua", ttl = "5s" }
+        resource.kind = "job"
+        client = [{ name = "A", count = 2, skip_if_done = true, steps = ["lock", "read", "call", "write", "unlock"] }]
+        fault = [{ crash = "A-1", at = "A-1.call-sent" }]"#;
+    expect![[""]].assert_eq(&answer(text));
+}

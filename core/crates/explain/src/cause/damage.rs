@@ -106,7 +106,9 @@ impl<'a> Analysis<'_, 'a> {
         // A commit that the client itself sent after its unlock was not delayed.
         let is_commit_inside = trace.commit_sent(request).is_some_and(|sent| sent < hold.left);
         let arrived = if is_commit_inside { position } else { trace.executed(request) };
-        if hold.left < arrived {
+        // A crash gives nothing up: the lease still covers a request that was on its way.
+        let is_covered = arrived < first_end && trace.has_crashed(hold.client, hold.entered..arrived);
+        if hold.left < arrived && !is_covered {
             if let Some(cause) = slow_request::explain(trace, request, arrived) {
                 return Some(cause);
             }
