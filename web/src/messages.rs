@@ -35,10 +35,10 @@ messages! {
     // Front page
     mishaps: msg!("What goes wrong"),
     mishap_length: msg!("How long"),
-    showcase_lease: msg!("The TTL is 10 s; v1 has none."),
+    showcase_lease: msg!("From v2 on, the code asks for a TTL of 10 s."),
     record_heading: msg!("Faults survived"),
     showcase_answer: msg!(
-        "Here **only the conditional UPDATE survives all six faults**, but it needs the data to be in one database."
+        "Here **only the conditional UPDATE survives all six faults**. It relies on one database, which these tests leave running."
     ),
     open_row: msg!("Click a row for its timeline."),
     to_story: msg!("Read the ten-minute story →"),

@@ -100,7 +100,9 @@ impl Run<'_> {
         let item = |symbol| Item { until, ..Item::new(symbol, self.track(bar.lane), bar.tone, bar.from.time) };
         match bar.kind {
             BarKind::Lease => Some(self.lease(bar, Item { track: Track::Key(bar.row), ..item(Symbol::Lease) })),
-            BarKind::Section => Some(Item { labels: self.first_read(bar).into_iter().collect(), ..item(Symbol::Work) }),
+            BarKind::Section => {
+                Some(item(Symbol::Work).labelled(self.first_read(bar).unwrap_or_else(|| tr!("bar" => "working"))))
+            }
             BarKind::Work if !self.scene.has_sections(bar.lane) => Some(item(Symbol::Work)),
             BarKind::Paused if self.stops_watchdog(bar) => Some(
                 item(Symbol::Pause)
@@ -125,7 +127,7 @@ impl Run<'_> {
         match last.target {
             _ if last.received.is_some() => None,
             ExchangeTarget::Service(Phase::Acquire) => Some(tr!("crashed after {command}", command = last.label)),
-            ExchangeTarget::Write(_) => Some(tr!("(crashed before the reply)")),
+            ExchangeTarget::Write(_) => Some(tr!("(crashes, and never hears back)")),
             _ => None,
         }
     }

@@ -80,7 +80,7 @@ impl Builder<'_> {
         })
     }
 
-    /// Says what a release or a renewal did. Beside the data, a reply such as 1 would look like a value.
+    /// Says what a script, a release or a renewal did. Beside the data, a reply such as 1 would look like a value.
     fn command_result(&self, exchange: &Exchange) -> Option<Text> {
         let EventKind::Executed { phase, command, reply, .. } =
             &self.history.events[exchange.executed?.event as usize].kind
@@ -95,6 +95,7 @@ impl Builder<'_> {
             Phase::Release if exchange.changed_holder && !is_script => Some(exchange.label.clone()),
             Phase::Release if exchange.changed_holder => Some(tr!("unlocks")),
             Phase::Release if is_script && !exchange.changed_key => Some(tr!("unlock: no effect")),
+            Phase::Acquire if is_script && exchange.changed_holder => Some(tr!("granted")),
             Phase::Renew if exchange.changed_key => Some(tr!("renews")),
             _ => None,
         }
