@@ -1,13 +1,17 @@
 // In the single file, a link to the story or a guide opens its template in a dialog.
-// The application empties the body when it starts.
-document.head.append(...document.querySelectorAll("template"));
-addEventListener("click", (event) => {
+// The templates go into the head, because the application empties the body when it starts.
+const guidesReady = fetch(`data:;base64,${document.getElementById("guides").text}`)
+  .then(({ body }) => new Response(body.pipeThrough(new DecompressionStream("deflate"))).text())
+  .then((templates) => document.head.insertAdjacentHTML("beforeend", templates));
+addEventListener("click", async (event) => {
   const [path, fragment] = event.target.closest("a[href]")?.getAttribute("href").split("#") ?? [];
-  const guide = path && document.getElementById(path.replace("./", ""));
+  const isGuide = path?.endsWith(".html") && !path.includes("://");
   let dialog = document.querySelector("dialog");
-  if (!guide && (!dialog || path === undefined || path.includes("://"))) return;
+  if (!isGuide && (!dialog || path === undefined || path.includes("://"))) return;
   event.preventDefault();
-  if (guide) {
+  if (isGuide) {
+    await guidesReady;
+    const guide = document.getElementById(path.replace("./", ""));
     dialog?.remove();
     dialog = document.body.appendChild(document.createElement("dialog"));
     dialog.lang = guide.lang;

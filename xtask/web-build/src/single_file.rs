@@ -48,8 +48,7 @@ pub fn write(site: &Path) -> anyhow::Result<()> {
 
 /// Returns the elements that hold the module, the story and the guides.
 fn data(site: &Path) -> anyhow::Result<String> {
-    let module = miniz_oxide::deflate::compress_to_vec_zlib(&fs::read(site.join("locklab_bg.wasm"))?, 6);
-    let mut data = format!("<script id=\"module\" type=\"text/plain\">{}</script>\n", STANDARD.encode(module));
+    let mut templates = String::new();
     let mut names: Vec<String> =
         fs::read_dir(site)?.flatten().flat_map(|file| file.file_name().into_string()).collect();
     names.sort();
@@ -57,9 +56,14 @@ fn data(site: &Path) -> anyhow::Result<String> {
         let guide = read(site, name)?;
         let parts = between(&guide, "lang=\"", "\"").zip(between(&guide, "<body>", "</body>"));
         let (language, body) = parts.with_context(|| format!("{name} has no language or no body"))?;
-        data += &format!("<template id=\"{name}\" lang=\"{language}\">{body}</template>\n");
+        templates += &format!("<template id=\"{name}\" lang=\"{language}\">{body}</template>\n");
     }
-    Ok(data)
+    Ok(packed("module", &fs::read(site.join("locklab_bg.wasm"))?) + &packed("guides", templates.as_bytes()))
+}
+
+fn packed(id: &str, bytes: &[u8]) -> String {
+    let text = STANDARD.encode(miniz_oxide::deflate::compress_to_vec_zlib(bytes, 6));
+    format!("<script id=\"{id}\" type=\"text/plain\">{text}</script>\n")
 }
 
 /// A browser removes carriage returns before it computes a hash.
