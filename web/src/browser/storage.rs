@@ -27,9 +27,19 @@ pub fn load_work() -> Option<Work> {
     load(WORK_KEY)
 }
 
-/// Saves the user's scenario for the next visit.
-pub fn save_work(work: &Work) {
+/// Saves the user's scenario for the next visit. `known` is what this tab last loaded or saved. Any other design is
+/// another tab's: an experiment leaves it alone, and a design moves it to the shelf.
+pub fn save_work(work: &Work, known: &mut Option<Work>) {
+    if let Some(other) = load_work().filter(|saved| saved.is_design && known.as_ref() != Some(saved)) {
+        if !work.is_design {
+            return;
+        }
+        let mut shelf = load_shelf();
+        shelf.add(other);
+        save(SHELF_KEY, shelf);
+    }
     save(WORK_KEY, work);
+    *known = Some(work.clone());
 }
 
 /// Returns the user's earlier designs.

@@ -4,7 +4,7 @@ use gloo::file::File;
 use gloo::file::futures::read_as_text;
 use gloo::timers::callback::{Interval, Timeout};
 use wasm_bindgen_futures::spawn_local;
-use yew::{Callback, hook, use_effect, use_effect_with};
+use yew::{Callback, hook, use_effect, use_effect_with, use_mut_ref};
 
 use crate::browser::{dom, files, input, location, storage, worker};
 use crate::state::{
@@ -35,8 +35,13 @@ pub fn use_effects(state: &State, dispatch: &Callback<Action>) {
     use_effect_with(state.game.solved.clone(), storage::save_solved);
     use_effect_with(state.session(), storage::save_session);
     use_effect_with(state.shelf.clone(), storage::save_shelf);
-    use_effect_with(state.work.clone().filter(|_| !state.is_work_linked && state.view != View::Embed), |work| {
-        work.iter().for_each(storage::save_work)
+    let known = use_mut_ref(|| None);
+    use_effect_with((), {
+        let known = known.clone();
+        move |()| *known.borrow_mut() = storage::load_work()
+    });
+    use_effect_with(state.work.clone().filter(|_| !state.is_work_linked && state.view != View::Embed), move |work| {
+        work.iter().for_each(|work| storage::save_work(work, &mut known.borrow_mut()))
     });
     use_scrolling(state);
     use_routing(state, dispatch);

@@ -95,7 +95,10 @@ impl State {
         match (unescape(path), state.work.clone()) {
             (text, _) if !text.is_empty() && text != state.design_work().text => {
                 state.shelve_work();
-                State { is_work_linked: true, ..state }.with_work(Work::new(PASTED_SCENARIO_NAME, &text))
+                match state.revisions.designs().iter().find(|own| own.text == text).cloned() {
+                    Some(own) => State { work: Some(own), is_work_linked: false, error: None, ..state },
+                    None => State { is_work_linked: true, ..state }.with_work(Work::new(PASTED_SCENARIO_NAME, &text)),
+                }
             }
             (_, Some(work)) => state.with_work(work),
             (_, None) => state,
@@ -163,7 +166,7 @@ impl State {
         State { design: Some(design), ..state }
     }
 
-    fn with_work(self, mut work: Work) -> State {
+    fn with_work(mut self, mut work: Work) -> State {
         if let (false, Ok(mut scenario)) = (self.is_work_linked, work.scenario()) {
             let unchanged = scenario.clone();
             drop_changed_numbers(&mut scenario, &self.design_work().text);
@@ -177,6 +180,9 @@ impl State {
             drop_stale_prose(&mut scenario);
             scenario.expectations.clear();
             work.text = scenario.rewrite(&work.text);
+        }
+        if work.is_design {
+            self.revisions.add(work.clone());
         }
         State { work: Some(work), error: None, ..self }
     }

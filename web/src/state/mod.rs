@@ -136,6 +136,8 @@ pub struct State {
     pub is_work_linked: bool,
     /// The designs that `work` has replaced.
     pub shelf: Shelf,
+    /// The latest designs that the form has shown. Back and Forward lead to these as links.
+    pub revisions: Shelf,
     /// The runs that are being simulated.
     pub runner: Runner,
     /// The most recent design review.
@@ -286,6 +288,7 @@ impl State {
             work: None,
             is_work_linked: false,
             shelf: Shelf::default(),
+            revisions: Shelf::default(),
             runner: Runner::default(),
             design: None,
             game: Game::default(),

@@ -3,6 +3,8 @@
 //! Lessons, levels and links show runs of their own. A change to such a run with a menu or a slider is an *experiment*,
 //! which leaves a [design](Work::is_design) alone. A design that is replaced all the same goes on the shelf.
 
+use std::collections::BTreeSet;
+
 use locklab_core::api::Error;
 use locklab_core::i18n::Text;
 use locklab_core::scenario::{Scenario, library};
@@ -10,6 +12,12 @@ use locklab_core::tr;
 use serde::{Deserialize, Serialize};
 
 use super::{Action, DEFAULT_SCENARIO, Draft, ImportAction, Panel, RunSource, State, View};
+
+/// The key of the choice of a lock.
+pub(super) const LOCK_KEY: &str = "lock.kind";
+
+/// Typing changes at most this many lines at once.
+const MAX_TYPED_LINES: usize = 2;
 
 /// A scenario file, which may have errors.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,20 +29,33 @@ pub struct Work {
     /// Whether the user has typed it, opened it as a file or used the form, and not only tried out a given scenario.
     #[serde(default = "unknown_work_is_a_design")]
     pub is_design: bool,
-    /// The text from before the last changes, if those only chose other locks. That can drop servers and faults.
+    /// Set if the last changes were all answers to one question, such as the choice of a lock.
     #[serde(default)]
-    pub before_lock_change: Option<String>,
+    pub before_choice: Option<BeforeChoice>,
+}
+
+/// The text to which another answer to the same question applies. An answer can drop servers, faults or steps, and
+/// taking it back must restore them.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BeforeChoice {
+    key: String,
+    text: String,
 }
 
 impl Work {
     /// Creates work that is not a design yet.
     pub(super) fn new(name: &str, text: &str) -> Work {
-        Work { name: name.to_owned(), text: text.to_owned(), is_design: false, before_lock_change: None }
+        Work { name: name.to_owned(), text: text.to_owned(), is_design: false, before_choice: None }
     }
 
-    /// Returns the text to which the choice of a lock applies.
-    pub(super) fn text_for_lock_change(&self) -> &str {
-        self.before_lock_change.as_ref().unwrap_or(&self.text)
+    /// Returns the text to which an answer to the question `key` applies.
+    pub(super) fn text_for(&self, key: &str) -> &str {
+        self.before_choice.as_ref().filter(|before| before.key == key).map_or(&self.text, |before| &before.text)
+    }
+
+    /// Returns what the work after such an answer must remember.
+    pub(super) fn before(&self, key: &str) -> Option<BeforeChoice> {
+        Some(BeforeChoice { key: key.to_owned(), text: self.text_for(key).to_owned() })
     }
 
     /// Parses the text.
@@ -101,10 +122,15 @@ impl State {
         };
         if let Some(old) = before.shown_work().filter(|_| is_same_scenario) {
             work.is_design |= old.is_design;
-            work.before_lock_change = match action {
-                Action::SelectLock(_) => Some(old.text_for_lock_change().to_owned()),
-                _ => old.before_lock_change.clone().filter(|_| old.text == work.text),
+            work.before_choice = match action {
+                Action::SelectLock(_) => old.before(LOCK_KEY),
+                _ => old.before_choice.clone().filter(|_| old.text == work.text),
             };
+            let kept = BTreeSet::from_iter(work.text.lines());
+            let is_overwritten = old.text.lines().filter(|line| !kept.contains(line)).count() > MAX_TYPED_LINES;
+            if *action == Action::Reset || (matches!(action, Action::EditText(_)) && is_overwritten) {
+                self.shelve_work();
+            }
         } else if work.is_design || matches!(action, Action::Design(_)) {
             self.shelve_work();
         } else if self.work.as_ref().is_some_and(|old| old.is_design) {
@@ -145,8 +171,8 @@ impl State {
     pub(super) fn select_lock(self, name: &str) -> State {
         // A run remembers its scenario's own lock, unless it was opened from a text that had already been adapted.
         let source = match self.shown_work().zip(self.loaded.source.spec()) {
-            Some((work, spec)) if work.before_lock_change.is_some() && *spec.scenario.text() == *work.text => {
-                RunSource::from_text(&work.name, work.text_for_lock_change())
+            Some((work, spec)) if work.text_for(LOCK_KEY) != work.text && *spec.scenario.text() == *work.text => {
+                RunSource::from_text(&work.name, work.text_for(LOCK_KEY))
             }
             _ => self.loaded.source.clone(),
         };

@@ -95,6 +95,7 @@ fn a_replaced_design_can_be_restored() {
     for replaced in [
         go(own.clone(), &open("design").route().unwrap()).apply(answer("ttl", "7s")),
         own.apply(Action::Design(DesignAction::Edit(FormEdit::Task(Task::named("pending-item").unwrap())))),
+        go(own.clone(), "timeline").apply(Action::EditText(row.editor_text().into())),
         row.apply(Action::Design(DesignAction::ReviewRun)),
         row.apply(Action::EditText("title =".into())).apply(Action::EditText("title = '".into())),
     ] {
@@ -120,4 +121,29 @@ fn the_first_lock_brings_the_first_scenario_back() {
     let row = open("compare/failover/3/v4");
     let returned = row.apply(Action::SelectLock("redlock".into())).apply(Action::SelectLock("token-lua".into()));
     assert_eq!(returned.editor_text(), row.editor_text());
+}
+
+#[test]
+fn an_answer_or_a_task_can_be_taken_back() {
+    let task = |name| Action::Design(DesignAction::Edit(FormEdit::Task(Task::named(name).unwrap())));
+    let own = open("design").apply(task("token-refresh")).apply(answer("work", "1s"));
+    for [away, back] in
+        [[answer("has_call", "false"), answer("has_call", "true")], [task("spend"), task("token-refresh")]]
+    {
+        assert_eq!(own.apply(away).apply(back).design_work().text, own.design_work().text);
+    }
+}
+
+#[test]
+fn back_returns_to_the_users_own_design() {
+    let own = redisson_on_sentinel().apply(answer("lock.kind", "redlock"));
+    let back = go(own.apply(answer("ttl", "13s")), &own.route().unwrap());
+    assert!(back.work == own.work && !back.is_work_linked);
+}
+
+#[test]
+fn a_fixed_lease_becomes_the_ttl_of_another_lock_but_not_the_watchdogs_timeout() {
+    let own = redisson_on_sentinel().apply(answer("has_lease", "true")).apply(answer("lease", "40s"));
+    let ttl = |action| own.apply(action).design_work().scenario().unwrap().lock.ttl.to_string();
+    assert_eq!([answer("lock.kind", "token-lua"), answer("has_lease", "false")].map(ttl), ["40s", "5s"]);
 }

@@ -134,3 +134,16 @@ fn a_system_is_entered_diagnosed_and_presented() -> anyhow::Result<()> {
         page.ensure_clean_console().await
     })
 }
+
+#[test]
+fn a_design_that_another_tab_has_saved_goes_on_the_shelf() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        let save = "localStorage['locklab.work'] = JSON.stringify({ name: 'other', text: '# precious' })";
+        page.execute(save, vec![]).await?;
+        page.paste("title = 'mine'").await?;
+        page.element(".editor .errors").await?;
+        let shelf: String = page.execute("return localStorage['locklab.shelf']", vec![]).await?.convert()?;
+        assert!(shelf.contains("precious"), "{shelf}");
+        Ok(())
+    })
+}

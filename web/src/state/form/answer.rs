@@ -62,12 +62,10 @@ fn duration(value: &str) -> Result<Option<Span>, Error> {
     (!value.is_empty()).then(|| value.parse().map_err(|_| invalid_duration(value))).transpose()
 }
 
-/// Turns the watchdog's timeout into a fixed lease of the same length, or back.
+/// Adds a fixed lease, at first as long as the watchdog's timeout, or removes it.
 fn set_explicit_lease(scenario: &mut Scenario, is_explicit: bool) {
     let lock = &mut scenario.lock;
-    if let Some(LockParameter::Span(lease)) = lock.extra.remove(LockSpec::EXPLICIT_LEASE) {
-        lock.ttl = lease;
-    }
+    lock.extra.remove(LockSpec::EXPLICIT_LEASE);
     if is_explicit {
         lock.extra.insert(LockSpec::EXPLICIT_LEASE.into(), LockParameter::Span(lock.ttl));
     }

@@ -14,10 +14,12 @@ pub use steps::{Program, StepEdit};
 pub use task::Task;
 
 use locklab_core::api::Error;
+use locklab_core::locks::{LockParameter, LockSpec};
 use locklab_core::scenario::{Adaptation, EditKind, LockSetup, Scenario};
 use locklab_core::{locks, tr};
 
 use super::Work;
+use super::work::LOCK_KEY;
 
 /// The questions whose answers are about the user's system, whichever task it has.
 const LASTING_ANSWERS: [&str; 4] = ["work", "pause", "resource.stored_in", "resource.guard"];
@@ -45,10 +47,34 @@ pub(super) struct EditedWork {
 impl FormEdit {
     /// Fails if the scenario is invalid before or after the edit.
     pub(super) fn apply(self, work: &Work) -> Result<EditedWork, Error> {
+        let key = match self {
+            FormEdit::Task(_) => "task",
+            FormEdit::Answer(key, _) => key,
+            FormEdit::Steps(..) | FormEdit::ToggleRuledOut(_) => return self.change(work),
+        };
+        let base = validated(work, work.text_for(key).to_owned())?;
+        let is_taken_back = base.text != work.text && self.is_given_by(&base.scenario()?);
+        let mut edited =
+            if is_taken_back { EditedWork { work: base, adaptations: Vec::new() } } else { self.change(&base)? };
+        edited.work.before_choice = work.before(key);
+        Ok(edited)
+    }
+
+    fn is_given_by(&self, scenario: &Scenario) -> bool {
+        match self {
+            FormEdit::Task(task) => Task::of(scenario) == *task,
+            FormEdit::Answer(key, value) => {
+                Question::all(scenario).iter().any(|it| it.key == *key && it.value == *value)
+            }
+            FormEdit::Steps(..) | FormEdit::ToggleRuledOut(_) => false,
+        }
+    }
+
+    fn change(self, work: &Work) -> Result<EditedWork, Error> {
         let mut scenario = work.scenario()?;
         let text = match self {
             FormEdit::Task(task) => return Ok(EditedWork { work: choose_task(work, task)?, adaptations: Vec::new() }),
-            FormEdit::Answer("lock.kind", name) => return choose_lock(work, &name),
+            FormEdit::Answer(LOCK_KEY, name) => return choose_lock(work, &name),
             FormEdit::Answer(key, value) => answer::write(scenario, &work.text, key, &value)?,
             FormEdit::Steps(program, edit) => {
                 edit.apply(&mut scenario, program)?;
@@ -76,7 +102,7 @@ fn choose_task(work: &Work, task: Task) -> Result<Work, Error> {
     task.impose(&mut scenario);
     let mut work = validated(work, scenario.rewrite(&work.text))?;
     for Question { key, value, .. } in changed {
-        if let Ok(edited) = FormEdit::Answer(key, value).apply(&work) {
+        if let Ok(edited) = FormEdit::Answer(key, value).change(&work) {
             work = edited.work;
         }
     }
@@ -85,10 +111,15 @@ fn choose_task(work: &Work, task: Task) -> Result<Work, Error> {
 
 fn choose_lock(work: &Work, name: &str) -> Result<EditedWork, Error> {
     let lock = locks::find(name).map_err(|error| Error::new(error.message()))?;
-    let text = work.text_for_lock_change();
-    let mut scenario = Scenario::parse(&work.name, text)?;
+    let mut scenario = work.scenario()?;
+    // The form asks for both with one question.
+    if let Some(LockParameter::Span(lease)) = scenario.lock.extra.get(LockSpec::EXPLICIT_LEASE)
+        && lock.parameter(LockSpec::EXPLICIT_LEASE).is_err()
+    {
+        scenario.lock.ttl = *lease;
+    }
     let adaptations = scenario.change_lock(lock, LockSetup::AsStated);
-    let work = Work { before_lock_change: Some(text.to_owned()), ..validated(work, scenario.rewrite(text))? };
+    let work = validated(work, scenario.rewrite(&work.text))?;
     Ok(EditedWork { work, adaptations })
 }
 
