@@ -194,3 +194,8 @@ fn the_users_title_stays_when_its_number_changes() {
     let state = State::new(Language::English).apply(Action::EditText(text));
     assert!(edit(&state, FormEdit::Answer("ttl", "7s".into())).design_work().text.contains("Shop 5"));
 }
+
+#[test]
+fn the_length_of_the_work_is_that_under_the_lock() {
+    assert!(steps(&filled_in("sign-up", &[("work", "3s")]), 0).contains("read, 3s, insert"));
+}

@@ -7,7 +7,7 @@ use locklab_core::scenario::{EditKind, Scenario, set};
 use locklab_core::time::Span;
 
 use super::pause::set_pause;
-use super::steps::{options_mut, set_calls};
+use super::steps::{main_work, options_mut, set_calls};
 use super::task::Task;
 use crate::state::messages::invalid_duration;
 
@@ -21,6 +21,7 @@ const FIRST_STOCK: i64 = 10;
 pub(super) fn write(mut scenario: Scenario, text: &str, key: &str, value: &str) -> Result<String, Error> {
     match (key, value) {
         ("pause", _) => set_pause(&mut scenario, duration(value)?.unwrap_or_default()),
+        ("work", _) => set_work(&mut scenario, duration(value)?.unwrap_or_default()),
         ("has_lease", _) => set_explicit_lease(&mut scenario, value == "true"),
         ("if_taken", "wait") => set_wait(&mut scenario, None),
         ("if_taken", "give-up") => set_wait(&mut scenario, Some(Span::ZERO)),
@@ -68,6 +69,14 @@ fn set_explicit_lease(scenario: &mut Scenario, is_explicit: bool) {
     lock.extra.remove(LockSpec::EXPLICIT_LEASE);
     if is_explicit {
         lock.extra.insert(LockSpec::EXPLICIT_LEASE.into(), LockParameter::Span(lock.ttl));
+    }
+}
+
+fn set_work(scenario: &mut Scenario, length: Span) {
+    for client in &mut scenario.clients {
+        if let Some((index, _)) = main_work(&client.steps) {
+            client.steps[index] = ClientStep::Work(length);
+        }
     }
 }
 

@@ -11,6 +11,7 @@ use locklab_core::servers::database::Engine;
 use locklab_core::time::Span;
 
 use super::pause::longest_pause;
+use super::steps::main_work;
 
 type Choices = &'static [(&'static str, Message)];
 
@@ -240,10 +241,8 @@ fn uses_servers(scenario: &Scenario, lock: &LockSpec) -> bool {
     !lock.is_no_op() || scenario.stores_in(ResourceStore::Redis)
 }
 
-/// Like the key `work`, this ignores a delay before a client's first action or after its last.
 fn longest_work(scenario: &Scenario) -> Option<Span> {
-    let steps = scenario.clients.iter().flat_map(|client| client.steps.iter().skip(1).rev().skip(1));
-    steps.filter_map(|step| if let ClientStep::Work(time) = step { Some(*time) } else { None }).max()
+    scenario.clients.iter().filter_map(|client| Some(main_work(&client.steps)?.1)).max()
 }
 
 fn store(data: &ResourceSettings, topology: &Topology) -> Question {

@@ -8,6 +8,8 @@ use locklab_core::history::{ClientStep, ResourceKind, UpdateOptions};
 use locklab_core::scenario::{ClientSettings, Milestone, ResourceStore, Scenario, Trigger};
 use locklab_core::time::Span;
 
+use locklab_core::tr;
+
 use super::pause::critical_moment;
 use crate::state::messages::invalid_duration;
 
@@ -80,6 +82,8 @@ impl Program {
 impl StepEdit {
     /// Edits each client of a program. A program or a step that does not exist is ignored.
     pub(super) fn apply(&self, scenario: &mut Scenario, program: usize) -> Result<(), Error> {
+        let has_lock = |scenario: &Scenario| scenario.clients.iter().flat_map(|it| &it.steps).any(is_lock);
+        let had_lock = has_lock(scenario);
         for index in Program::all(scenario).into_iter().nth(program).into_iter().flat_map(|it| it.clients) {
             let client = &mut scenario.clients[index];
             let count = client.steps.len();
@@ -92,6 +96,11 @@ impl StepEdit {
                 }
                 StepEdit::Remove(_) | StepEdit::Swap(_) | StepEdit::SetWork(..) => {}
             }
+        }
+        if had_lock && !has_lock(scenario) {
+            return Err(Error::new(tr!(
+                "To work without a lock, choose that in the menu of locks. These steps then only mark its place."
+            )));
         }
         move_stranded_faults(scenario);
         Ok(())
@@ -109,6 +118,17 @@ pub(super) fn set_calls(scenario: &mut Scenario, has_call: bool) {
         }
     }
     move_stranded_faults(scenario);
+}
+
+/// Returns the index and the length of the longest work under the lock or, if there is none, of the longest work.
+pub(super) fn main_work(steps: &[ClientStep]) -> Option<(usize, Span)> {
+    let unlock = steps.iter().rposition(|step| matches!(step, ClientStep::Unlock { .. }));
+    let locked = steps.iter().position(is_lock).unwrap_or(0)..unlock.unwrap_or(steps.len());
+    let work = steps.iter().enumerate().filter_map(|(index, step)| match step {
+        ClientStep::Work(length) => Some((index, *length)),
+        _ => None,
+    });
+    work.max_by_key(|(index, length)| (locked.contains(index), *length))
 }
 
 /// Returns the options of a step that stores a result.
