@@ -192,7 +192,7 @@ messages! {
     as_article: msg!("In the story"),
     print_handout: msg!("Print a handout"),
     save_lesson: msg!("Save as Markdown"),
-    predict_run: msg!("How does the run end now, and why?"),
+    predict_run: msg!("How does this run end, and why?"),
     course: msg!("Further lessons"),
     course_intro: msg!("Each takes one topic further than the story. Predict the outcome, then change one thing."),
     key_points: msg!("Key points"),

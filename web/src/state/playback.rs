@@ -51,7 +51,11 @@ impl Presentation {
 
     /// Returns the lesson's own listing that applies to the current slide.
     pub fn listing(&self) -> Option<&Text> {
-        self.deck.slides[..=self.index].iter().rev().find_map(|slide| slide.listing.as_ref())
+        self.deck.slides[..=self.index]
+            .iter()
+            .rev()
+            .take_while(|slide| slide.loaded.lock == self.slide().loaded.lock)
+            .find_map(|slide| slide.listing.as_ref())
     }
 
     /// Returns the next slide, unless this is the last.

@@ -48,18 +48,20 @@ pub fn Handout(HandoutProperties { language, chapter, deck }: &HandoutProperties
 fn question(number: usize, slides: &[Slide], deck: &Deck, language: Language) -> Html {
     let text = |slide: &Slide| prose(slide.text.in_language(language));
     let code = slides[0].listing.as_ref().map(|code| listing(code.in_language(language)));
+    let heading = slides[0].action.as_ref().map(|name| inline(name.in_language(language)));
     let Some(asked) = slides.iter().position(|slide| slide.kind == SlideKind::Question) else {
         return html! {
             <section>
-                <h3>{ format!("{number}. ") }{ slides[0].action.as_ref().map(|name| inline(name.in_language(language))) }</h3>
+                if heading.is_some() { <h3>{ heading }</h3> }
                 { for slides.iter().take_while(|slide| slide.position == Position::Start).map(text) }
                 { code }
-                <p class="prediction">{ messages(language).predict_run }</p>
+                <p class="prediction">{ format!("{number}. ") }{ messages(language).predict_run }</p>
             </section>
         };
     };
     html! {
         <>
+            if heading.is_some() { <h3>{ heading }</h3> }
             { for slides[..asked].iter().map(text) }
             { code }
             { picture(&slides[..=asked], "question-".to_owned(), language) }

@@ -87,7 +87,7 @@ pub struct Demo {
     pub action: Option<String>,
     /// The paragraphs to read before the run starts.
     pub introduction: Vec<Introduction>,
-    /// The code to show from this run on, in place of the lock's definition. `+` and `-` start the changed lines.
+    /// The code to show in place of the lock's definition, until the lock changes. `+` and `-` start the changed lines.
     pub listing: Option<String>,
     /// The moments to stop at, in order.
     pub narration: Vec<Narration>,
