@@ -172,7 +172,9 @@ pub static LEVELS: [Level; 9] = [
             Repair::new(msg!("Use a longer TTL"), msg!("A TTL does not help a key that is lost."), &["ttl=10m"]),
             Repair::new(
                 msg!("Wait for one of two replicas (WAIT)"),
-                msg!("This only lowers the risk: the other replica may take over."),
+                msg!(
+                    "This only lowers the risk: the other replica may take over, or `WAIT` may go to a new master that never had the key."
+                ),
                 &["lock.kind=wait-replicas", "lock.wait_timeout=5s", "servers.replicas=2"],
             ),
             CHECK_VERSION,
