@@ -171,11 +171,11 @@ impl Showcase {
 /// Says what happened to the last item.
 fn outcome(report: &Report, row: &LadderRow, grade: Grade) -> Text {
     match report.ending() {
-        Ending::Corrupted if report.verdict(Property::NoOversell).is_violated() => tr!("Sold twice"),
+        Ending::Corrupted if report.verdict(Property::NoOversell).is_violated() => tr!("Oversold"),
         Ending::Blocked => tr!("Locked for ever"),
         _ if grade == Grade::Outage => tr!("Stalled for {time}", time = Rounded(row.longest_wait)),
-        Ending::LockFailed | Ending::IntactByLuck | Ending::GuardedInDoubt => tr!("Sold once, by luck"),
-        Ending::Guarded | Ending::Clean | Ending::Uncontended => tr!("Sold once"),
+        Ending::LockFailed | Ending::IntactByLuck | Ending::GuardedInDoubt => tr!("Not oversold, by luck"),
+        Ending::Guarded | Ending::Clean | Ending::Uncontended => tr!("Not oversold"),
         _ => row.outcome.clone(),
     }
 }

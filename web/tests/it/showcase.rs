@@ -17,58 +17,58 @@ fn each_version_repairs_one_mishap() {
     expect![[r#"
         crash
           v1 ✕ Locked for ever
-          v2 ✓ Sold once
-          v3 ✓ Sold once
-          v4 ✓ Sold once
-          v5 ✓ Sold once
-          redlock ✓ Sold once
-          fenced ✓ Sold once
-          none ✓ Sold once
+          v2 ✓ Not oversold
+          v3 ✓ Not oversold
+          v4 ✓ Not oversold
+          v5 ✓ Not oversold
+          redlock ✓ Not oversold
+          fenced ✓ Not oversold
+          none ✓ Not oversold
         crash-between
           v1 ✕ Locked for ever
           v2 ✕ Locked for ever
-          v3 ✓ Sold once
-          v4 ✓ Sold once
-          v5 ✓ Sold once
-          redlock ✓ Sold once
-          fenced ✓ Sold once
-          none ✓ Sold once
+          v3 ✓ Not oversold
+          v4 ✓ Not oversold
+          v5 ✓ Not oversold
+          redlock ✓ Not oversold
+          fenced ✓ Not oversold
+          none ✓ Not oversold
         late-release
           v1 ○ Stalled for 11s
-          v2 ✕ Sold twice
-          v3 ✕ Sold twice
-          v4 ✓ Sold once
-          v5 ✓ Sold once
-          redlock ✓ Sold once
-          fenced ✓ Sold once
-          none ✓ Sold once
+          v2 ✕ Oversold
+          v3 ✕ Oversold
+          v4 ✓ Not oversold
+          v5 ✓ Not oversold
+          redlock ✓ Not oversold
+          fenced ✓ Not oversold
+          none ✓ Not oversold
         slow-work
-          v1 ✓ Sold once
-          v2 ✕ Sold twice
-          v3 ✕ Sold twice
-          v4 ✕ Sold twice
-          v5 ✓ Sold once
-          redlock ✕ Sold twice
-          fenced ✓ Sold once
-          none ✓ Sold once
+          v1 ✓ Not oversold
+          v2 ✕ Oversold
+          v3 ✕ Oversold
+          v4 ✕ Oversold
+          v5 ✓ Not oversold
+          redlock ✕ Oversold
+          fenced ✓ Not oversold
+          none ✓ Not oversold
         pause
           v1 ○ Stalled for 14s
-          v2 ✕ Sold twice
-          v3 ✕ Sold twice
-          v4 ✕ Sold twice
-          v5 ✕ Sold twice
-          redlock ✕ Sold twice
-          fenced ✓ Sold once
-          none ✓ Sold once
+          v2 ✕ Oversold
+          v3 ✕ Oversold
+          v4 ✕ Oversold
+          v5 ✕ Oversold
+          redlock ✕ Oversold
+          fenced ✓ Not oversold
+          none ✓ Not oversold
         failover
-          v1 ✕ Sold twice
-          v2 ✕ Sold twice
-          v3 ✕ Sold twice
-          v4 ✕ Sold twice
-          v5 ✕ Sold twice
-          redlock ✓ Sold once
-          fenced ✕ Sold twice
-          none ✓ Sold once
+          v1 ✕ Oversold
+          v2 ✕ Oversold
+          v3 ✕ Oversold
+          v4 ✕ Oversold
+          v5 ✕ Oversold
+          redlock ✓ Not oversold
+          fenced ✕ Oversold
+          none ✓ Not oversold
     "#]]
     .assert_eq(&table);
 }

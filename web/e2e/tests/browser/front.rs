@@ -10,7 +10,7 @@ fn a_first_visitor_sees_a_lock_fail_without_a_click() -> anyhow::Result<()> {
         for appearance in Appearance::pairwise() {
             page.browser().emulate(appearance).await?;
             page.open(&format!("?lang={}#", appearance.language.tag())).await?;
-            let expected = if appearance.language == Language::English { "Sold twice" } else { "超卖" };
+            let expected = if appearance.language == Language::English { "Oversold" } else { "超卖" };
             assert!(page.text_of(".rung.verdict-error[data-lock=v5]").await?.contains(expected));
             for mishap in page.find_all(By::Css("[data-mishap]")).await? {
                 mishap.click().await?;

@@ -68,7 +68,7 @@ fn the_ladder_or_a_placeholder_is_shown_without_the_module() -> anyhow::Result<(
         let driver = browser.driver();
         driver.cdp().send_raw("Network.enable", json!({})).await?;
         driver.cdp().send_raw("Network.setBlockedURLs", json!({ "urls": ["*.wasm"] })).await?;
-        for (suffix, expected) in [("", "Sold twice"), ("?lang=zh", "超卖"), ("#review", "Locklab")] {
+        for (suffix, expected) in [("", "Oversold"), ("?lang=zh", "超卖"), ("#review", "Locklab")] {
             driver.goto(format!("{}{suffix}", server.url())).await?;
             let text = driver.query(By::Css("body:not(:has(progress))")).first().await?.text().await?;
             assert!(text.contains(expected) && text.contains("Failed to load"), "{text}");
