@@ -91,7 +91,10 @@ impl DesignReport {
     }
 
     pub(super) fn draw_run_after_change(&self, doc: &mut Document) {
-        if let Some((_, Some(after))) = self.contrast.as_ref().map(|contrast| contrast.scenes()) {
+        if let Some(contrast) = &self.contrast
+            && let (_, Some(after)) = contrast.scenes()
+        {
+            contrast.after_work_note.iter().for_each(|note| doc.paragraph(note));
             doc.picture(after);
         }
     }

@@ -6,6 +6,7 @@ use locklab_compare::FailureMode;
 use locklab_edits::System;
 use locklab_edits::wording::join_with_and;
 use locklab_history::ClientStep;
+use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::FaultKind;
 use locklab_view::Scene;
@@ -25,6 +26,8 @@ pub struct Contrast {
     pub before: CheckedRun,
     /// The run of the recommended design, if that is another.
     pub after: Option<CheckedRun>,
+    /// Says that the work was shortened in that run, if it was.
+    pub(super) after_work_note: Option<Text>,
     pub(super) condition: Condition,
     pub(super) harm: Harm,
     /// The faults of the run.
@@ -64,7 +67,10 @@ impl Contrast {
         let repeated = best.runnable().filter(|_| !best.system.changes.is_empty()).and_then(|it| it.repeat(trial));
         let after = repeated.and_then(|repeated| run(&best.system, &repeated));
         let faults = trial.scenario.faults.iter().map(|fault| fault.kind.clone()).collect();
-        Some(Contrast { story: story(&current.system, trial, &before), before, after, condition, harm, faults })
+        let [work_note, after_work_note] =
+            [current, best].map(|design| trial.rival().and(design.runnable()?.work_limit).map(shortened_work));
+        let story = paragraph([story(&current.system, trial, &before)].into_iter().chain(work_note));
+        Some(Contrast { story, before, after, after_work_note, condition, harm, faults })
     }
 
     /// Returns the pictures of the runs before and after the change, on one time axis.
@@ -110,6 +116,11 @@ impl<'e> Failure<'e> {
     fn importance(self) -> impl Ord + use<> {
         (self.harm.is_unfinished_work(), self.condition.group())
     }
+}
+
+/// Says that a picture has less work than the user's design.
+fn shortened_work(limit: Span) -> Text {
+    tr!("This test cuts longer work to {limit}, which is several leases.", limit)
 }
 
 fn story(system: &System, trial: &Trial, run: &CheckedRun) -> Text {

@@ -126,7 +126,7 @@ fn result(review: &Review, best: &ReviewedSystem, contrast: Option<&Contrast>) -
     let system = &best.system;
     let result = if !review.passes_runs(best) {
         let after = contrast?.after.as_ref()?;
-        after.report.harms(&after.history.header).is_empty().then(|| tr!("the failure above no longer happened"))?
+        after.report.harms(&after.history.header).is_empty().then(|| tr!("that failure no longer happened"))?
     } else if system.duplicate_cost() == DuplicateCost::WastesWork {
         tr!("no work was done twice as long as nothing failed")
     } else if system.has_kind(ResourceKind::Work) {
