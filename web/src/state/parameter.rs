@@ -7,7 +7,7 @@ use std::fmt;
 use locklab_core::api::Error;
 use locklab_core::history::{ClientStep, Header};
 use locklab_core::i18n::{Language, Localize, Text};
-use locklab_core::locks::{self, LockParameter};
+use locklab_core::locks::{self, LockParameter, LockSpec};
 use locklab_core::replay::Override;
 use locklab_core::scenario::{FaultKind, Scenario, Topology, fault_table_number, format_steps, set};
 use locklab_core::time::{Span, Time};
@@ -76,7 +76,12 @@ impl LoadedRun {
     /// Returns the adjustable parameters, most important first: the lease, the faults, the settings and the clients.
     pub fn parameters(&self) -> Vec<ScenarioParameter> {
         let Scenario { lock, network, servers, .. } = &self.scenario;
-        let has_lease = locks::lookup(&self.lock).is_none_or(|lock| lock.has_lease);
+        // An explicit lease overrides the TTL, and has a slider of its own.
+        let has_lease = locks::lookup(&self.lock).is_none_or(|spec| {
+            spec.has_lease
+                && !(spec.parameter(LockSpec::EXPLICIT_LEASE).is_ok()
+                    && lock.extra.contains_key(LockSpec::EXPLICIT_LEASE))
+        });
         let mut parameters =
             Vec::from_iter(has_lease.then(|| duration_parameter("ttl", tr!("Lease"), lock.ttl, WHOLE_SECONDS)));
         let header = self.run.as_ref().ok().map(|run| &run.history.header);

@@ -145,5 +145,5 @@ fn back_returns_to_the_users_own_design() {
 fn a_fixed_lease_becomes_the_ttl_of_another_lock_but_not_the_watchdogs_timeout() {
     let own = redisson_on_sentinel().apply(answer("has_lease", "true")).apply(answer("lease", "40s"));
     let ttl = |action| own.apply(action).design_work().scenario().unwrap().lock.ttl.to_string();
-    assert_eq!([answer("lock.kind", "token-lua"), answer("has_lease", "false")].map(ttl), ["40s", "5s"]);
+    assert_eq!([answer("lock.kind", "token-lua"), answer("has_lease", "false")].map(ttl), ["40s", "30s"]);
 }

@@ -14,8 +14,8 @@ use crate::state::messages::invalid_duration;
 /// The first value of a wait or a delay that the user has just switched on.
 const FIRST_DELAY: Span = Span::from_secs(10);
 
-/// The first size of a stock. The review also tests the last item.
-const FIRST_STOCK: i64 = 10;
+/// The first size of a stock. Only the last item can be oversold, and a search does not change the size.
+const FIRST_STOCK: i64 = 1;
 
 /// Returns `text`, which describes `scenario`, with the answer. The result may be invalid.
 pub(super) fn write(mut scenario: Scenario, text: &str, key: &str, value: &str) -> Result<String, Error> {

@@ -198,6 +198,9 @@ impl Question {
     /// Returns the questions whose answers a review assumes unless they are given.
     pub fn assumed(scenario: &Scenario, lock: &LockSpec) -> Vec<Question> {
         let mut questions = Vec::new();
+        if lock.is_built_in() && scenario.lock.extra.contains_key(LockSpec::EXPLICIT_LEASE) {
+            questions.push(duration("ttl", msg!("The watchdog's timeout?"), Some(scenario.lock.ttl)));
+        }
         if uses_servers(scenario, lock) {
             questions.extend(about_servers(scenario, &scenario.topology_for(lock)));
         }
