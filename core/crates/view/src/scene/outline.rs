@@ -101,7 +101,8 @@ impl Builder<'_> {
         }
     }
 
-    /// Returns whether the outline keeps a request. It omits some reads, and commands unless they end another's lease.
+    /// Returns whether the outline keeps a request. It omits some reads, and commands unless they renew a lease or end
+    /// another's.
     fn is_essential(&self, element: Element, exchange: &Exchange, has_lost_update: bool) -> bool {
         match exchange.target {
             ExchangeTarget::Write(_) | ExchangeTarget::Deduplicated | ExchangeTarget::Transaction => true,
@@ -115,6 +116,7 @@ impl Builder<'_> {
                 };
                 exchange.is_rejected() || !is_register || has_lost_update
             }
+            ExchangeTarget::Service(Phase::Renew) if exchange.changed_key && exchange.fan.is_none() => true,
             ExchangeTarget::Service(_) => {
                 let next = self.scene.last_immediate_effect(element, exchange.anchor()) as usize + 1;
                 let Some(Element::Mark(index)) = self.scene.owners.get(next) else { return false };

@@ -13,7 +13,7 @@ use super::geometry::Rect;
 use super::labels::Priority;
 use super::layout::LaneBounds;
 use super::{Renderer, Spacing, shapes, tone_class};
-use crate::{BarKind, Element, LaneId, Mark, MarkKind, Prominence};
+use crate::{BarKind, Element, LaneId, LaneOwner, Mark, MarkKind, Prominence};
 
 impl Renderer<'_> {
     pub(super) fn marks(&mut self) {
@@ -132,8 +132,9 @@ impl Renderer<'_> {
         if ends_lease && has_bars_below {
             rows.retain(|top| *top < bounds.bars);
         }
-        // The last resort is the marker's own row, where the label may cover a bar.
-        if rows.is_empty() || self.is_simple() || self.emphasis == Emphasis::Focus {
+        // The last resort is the marker's own row, where the label may cover a bar, but not a client's solid one.
+        let is_client = matches!(self.scene.lanes[usize::from(bounds.lane.0)].owner, LaneOwner::Client(_));
+        if rows.is_empty() || (self.is_simple() && !is_client) || self.emphasis == Emphasis::Focus {
             rows.push(bounds.middle_row() + bounds.bar_top(mark.row) - bounds.bars);
         }
         let is_important = mark.prominence == Prominence::High && mark.kind != MarkKind::Recovery;
