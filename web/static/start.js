@@ -17,6 +17,8 @@ async function startPage(script) {
     return worker;
   };
   await wasm_bindgen({ module_or_path: module });
+  // The single file reopens its guide now, because starting has emptied the body.
+  dispatchEvent(new Event("locklab-started"));
   requestAnimationFrame(() => setTimeout(() => performance.mark("first-timeline")));
   // Offline support is optional, so registration errors are ignored.
   if (script.src) navigator.serviceWorker?.register("./sw.js").catch(() => {});

@@ -8,7 +8,8 @@ class StoryRun extends HTMLElement {
     this.last = this.texts.length - 1;
     // The last frame that gives no answer away.
     this.asked = this.querySelector(".quiz") ? this.querySelectorAll(".setup .frame").length - 1 : this.last;
-    this.show(this.asked);
+    this.key = `locklab.story.${this.closest("section").id}`;
+    this.show(StoryRun.stored(() => sessionStorage[this.key]) ? this.last : this.asked);
     this.addEventListener("click", ({ target }) => this.press(target.closest("button, li.frame")));
   }
 
@@ -19,6 +20,15 @@ class StoryRun extends HTMLElement {
       frames.unshift(delta.flatMap((piece) => (Array.isArray(piece) ? frames[0].slice(...piece) : piece)));
     }
     return frames;
+  }
+
+  // A browser may refuse its storage. The story then only forgets the answers and the theme.
+  static stored(access) {
+    try {
+      return access();
+    } catch {
+      return null;
+    }
   }
 
   press(control) {
@@ -41,7 +51,10 @@ class StoryRun extends HTMLElement {
   show(index) {
     this.index = Math.max(0, Math.min(this.last, index));
     this.draw(this.index);
-    if (this.index > this.asked) this.classList.add("is-revealed");
+    if (this.index > this.asked) {
+      this.classList.add("is-revealed");
+      StoryRun.stored(() => (sessionStorage[this.key] = "revealed"));
+    }
     this.querySelector(".is-current")?.classList.remove("is-current");
     this.querySelector("output").textContent = `${this.index + 1} / ${this.last + 1}`;
     const [back, next] = this.querySelectorAll("[data-step]");
@@ -63,10 +76,6 @@ customElements.define("story-run", StoryRun);
   });
   addEventListener("beforeprint", () => forEachQuestion((run) => run.draw(run.asked)));
   addEventListener("afterprint", () => forEachQuestion((run) => run.draw(run.index)));
-  try {
-    const theme = JSON.parse(localStorage.getItem("locklab.theme"));
-    if (theme && document.querySelector(".article")) document.documentElement.classList.add(theme);
-  } catch {
-    // Without storage, the system's theme applies.
-  }
+  const theme = StoryRun.stored(() => JSON.parse(localStorage["locklab.theme"]));
+  if (theme && document.querySelector(".article")) document.documentElement.classList.add(theme);
 }

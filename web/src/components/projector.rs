@@ -55,7 +55,12 @@ fn slide(state: &State, dispatch: &Callback<Action>) -> Html {
     let length = state.presentation.as_ref().map_or(0, |shown| shown.slide().text.in_language(state.language).len());
     html! {
         <main class={classes!("projected", (length > MAX_SHORT_BYTES).then_some("has-long-text"))}>
-            <h1>{ state.picture_title() }{ " · " }<span class="mono">{ &state.loaded.lock }</span></h1>
+            <h1>
+                { state.picture_title() }
+                if state.presentation.as_ref().is_none_or(|shown| shown.listing().is_none()) {
+                    { " · " }<span class="mono">{ &state.loaded.lock }</span>
+                }
+            </h1>
             { narrator(state, dispatch) }
             { picture }
         </main>

@@ -19,6 +19,8 @@ pub struct LessonsState {
     pub chapter: Option<Arc<Chapter>>,
     /// The previously open lesson, which the list scrolls to.
     pub previous: Option<Arc<Chapter>>,
+    /// The index of the slide at which the user left `chapter`, for the way back from its level.
+    pub left_at: usize,
     /// `Some` if this window shows the teacher's notes, with the stage that the presenting window has reached.
     pub notes: Option<Stage>,
 }

@@ -187,6 +187,9 @@ impl State {
 
     /// Opens a URL fragment.
     pub(super) fn navigate(mut self, route: &str) -> State {
+        if let (View::Lessons, Some(shown)) = (self.view, &self.presentation) {
+            self.lessons.left_at = shown.index;
+        }
         self = self.end_presentation();
         self.lessons.notes = None;
         let (slug, rest) = route.split_once('/').unwrap_or((route, ""));

@@ -97,3 +97,10 @@ fn a_presented_run_keeps_its_heading_and_the_commands_that_its_slides_have_named
     let text = text_of(&open("lessons/01-get-then-del/99").apply(PRESENT).export_picture(None));
     assert!(text.contains("Fix: compare and delete") && text.contains("unlocks"), "{text}");
 }
+
+#[test]
+fn a_level_leads_back_to_the_slide_that_opened_it() {
+    assert!(
+        render(open("lessons/v1/3").apply(PRESENT).apply(Action::Navigate("game/v1".into()))).contains("#lessons/v1/3")
+    );
+}

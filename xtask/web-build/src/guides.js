@@ -3,26 +3,49 @@
 const guidesReady = fetch(`data:;base64,${document.getElementById("guides").text}`)
   .then(({ body }) => new Response(body.pipeThrough(new DecompressionStream("deflate"))).text())
   .then((templates) => document.head.insertAdjacentHTML("beforeend", templates));
-addEventListener("click", async (event) => {
-  const [path, fragment] = event.target.closest("a[href]")?.getAttribute("href").split("#") ?? [];
-  const isGuide = path?.endsWith(".html") && !path.includes("://");
-  let dialog = document.querySelector("dialog");
-  if (!isGuide && (!dialog || path === undefined || path.includes("://"))) return;
+
+// The fragment belongs to the application, so the query names the open guide and its section: `?guide=story.html%23v4`.
+const openGuide = () => new URLSearchParams(location.search).get("guide")?.split("#") ?? [];
+
+function urlWithGuide(guide) {
+  const url = new URL(location);
+  url.searchParams.delete("guide");
+  if (guide) url.searchParams.set("guide", guide);
+  return url;
+}
+
+async function showGuide() {
+  await guidesReady;
+  const [name, section] = openGuide();
+  const guide = document.getElementById(name);
+  document.querySelector("dialog")?.remove();
+  if (!guide?.content) return;
+  const dialog = document.body.appendChild(document.createElement("dialog"));
+  dialog.lang = guide.lang;
+  dialog.append(guide.content.cloneNode(true));
+  dialog.addEventListener("close", () => goToGuide(null));
+  dialog.showModal();
+  if (section) dialog.querySelector(`#${CSS.escape(decodeURIComponent(section))}`)?.scrollIntoView();
+}
+
+function goToGuide(guide) {
+  history.pushState(history.state, "", urlWithGuide(guide));
+  showGuide();
+}
+
+addEventListener("click", (event) => {
+  const link = event.target.closest("a[href]");
+  const [path, fragment = ""] = link?.getAttribute("href").replace("./", "").split("#") ?? [];
+  const isGuide = path?.endsWith(".html");
+  if (!link || path.includes("://") || (!isGuide && !link.closest("dialog"))) return;
   event.preventDefault();
-  if (isGuide) {
-    await guidesReady;
-    const guide = document.getElementById(path.replace("./", ""));
-    dialog?.remove();
-    dialog = document.body.appendChild(document.createElement("dialog"));
-    dialog.lang = guide.lang;
-    dialog.append(guide.content.cloneNode(true));
-    dialog.addEventListener("close", () => dialog.remove());
-    dialog.showModal();
-  } else if (path) {
-    dialog.close();
-    if (fragment) location.hash = fragment;
-  }
-  if (fragment) dialog.querySelector(`#${CSS.escape(decodeURIComponent(fragment))}`)?.scrollIntoView();
+  if (isGuide || link.matches("[href^='#']")) return goToGuide(`${path || openGuide()[0]}#${fragment}`);
+  // A link to the application. Back returns to the section that has it.
+  history.replaceState(history.state, "", urlWithGuide(`${openGuide()[0]}#${link.closest("section")?.id ?? ""}`));
+  goToGuide(null);
+  if (fragment) location.replace(`#${fragment}`);
 });
+addEventListener("popstate", showGuide);
+addEventListener("locklab-started", showGuide);
 // The application's shortcuts would take the keys that scroll the guide.
 addEventListener("keydown", (event) => document.querySelector("dialog") && event.stopPropagation(), true);

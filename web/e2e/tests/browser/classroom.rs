@@ -28,6 +28,9 @@ async fn teach_from_disk(page: &Page<'_>) -> anyhow::Result<()> {
     crate::story::predict_and_step(page).await?;
     page.click("#v1 .onward a").await?;
     page.element(".board").await?;
+    page.back().await?;
+    page.element("dialog #no-lock .is-revealed").await?;
+    page.click("dialog .masthead a").await?;
     page.click(".views a[href='#lessons']").await?;
 
     page.click("a[href$='teaching.html']").await?;

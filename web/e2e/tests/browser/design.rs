@@ -140,8 +140,9 @@ fn a_design_that_another_tab_has_saved_goes_on_the_shelf() -> anyhow::Result<()>
     visit(Appearance::default(), async |page| {
         let save = "localStorage['locklab.work'] = JSON.stringify({ name: 'other', text: '# precious' })";
         page.execute(save, vec![]).await?;
+        page.show_panel("editor").await?;
         page.paste("title = 'mine'").await?;
-        page.element(".editor .errors").await?;
+        page.element(".errors").await?;
         let shelf: String = page.execute("return localStorage['locklab.shelf']", vec![]).await?.convert()?;
         assert!(shelf.contains("precious"), "{shelf}");
         Ok(())

@@ -109,7 +109,13 @@ fn parts(open: &Chapter, language: Language) -> Html {
 /// Renders the link from a part's slides to its level, or back.
 pub fn counterpart_link(state: &State) -> Option<Html> {
     let (name, messages) = (Level::find(state.open_stem()?)?.name, messages(state.language));
-    let (place, label) =
-        if state.view == View::Game { ("lessons", messages.to_slides) } else { ("game", messages.to_level) };
-    Some(html! { <a class="counterpart" href={format!("#{place}/{name}")}>{ label }</a> })
+    let came_from_slides = state.lessons.chapter.as_ref().is_some_and(|chapter| chapter.stem == name);
+    let (href, label) = match state.view {
+        View::Game if came_from_slides => {
+            (format!("#lessons/{name}/{}", state.lessons.left_at + 1), messages.to_slides)
+        }
+        View::Game => (format!("#lessons/{name}"), messages.to_slides),
+        _ => (format!("#game/{name}"), messages.to_level),
+    };
+    Some(html! { <a class="counterpart" {href}>{ label }</a> })
 }
