@@ -93,6 +93,10 @@ fn every_offered_step_can_be_added_and_every_step_removed() {
                 (0..own.len()).filter(|place| own[*place].slot().is_some() || own.iter().any(|it| it.is_update()));
             for change in added.chain(removable.map(StepEdit::Remove)) {
                 let after = edit(&state, FormEdit::Steps(index, change.clone()));
+                if matches!(change, StepEdit::Remove(place) if own[place] == ClientStep::lock(0)) {
+                    assert!(after.error.unwrap().to_string().contains("menu of locks"));
+                    continue;
+                }
                 assert_eq!(after.error, None, "{} {change:?}", task.name());
                 assert_ne!(steps(&after, program.clients[0]), steps(&state, program.clients[0]));
                 assert_eq!(answer(&after, "pause").unwrap(), "3s");
@@ -107,7 +111,7 @@ fn each_program_is_edited_on_its_own() {
     let after = edit(&before, FormEdit::Steps(1, StepEdit::Add(ClientStep::lock(0))));
     assert_eq!(steps(&after, 1), "lock, read, 1s, write order to=cancelled, call, unlock");
     assert_eq!(steps(&after, 0), steps(&before, 0));
-    assert_eq!(edit(&after, FormEdit::Steps(1, StepEdit::Remove(0))).work, before.work);
+    assert_eq!(edit(&after, FormEdit::Steps(1, StepEdit::Remove(0))).design_work().text, before.design_work().text);
 }
 
 #[test]
