@@ -187,10 +187,15 @@ fn a_deadlock_of_locking_reads_is_in_the_headline_of_a_run_and_of_a_search() {
             { name = "A", steps = ["begin", "read a for-update", "1s", "read b for-update", "write a", "commit"] },
             { name = "B", steps = ["begin", "read b for-update", "1s", "read a for-update", "write a", "commit"] },
         ]"#;
-    expect![[""]].assert_eq(&answer(text));
+    expect![[r#"
+        Not tested: A's request failed (nothing in the run could have violated a property)
+        The store answered `40P01 deadlock detected`.
+        Update the rows in one order. In the same run, no update then fails."#]]
+    .assert_eq(&answer(text));
     let late = format!("title = 'test'{}", text.replace(r#""B","#, "'B', starts = '1m',"));
     let search = api::explore(&ExploreRequest::new(RunSpec::new(ScenarioSource::new("test", &late)))).unwrap();
-    expect![[""]].assert_eq(search.headline().english());
+    expect!["No violations within the search bounds, but some requests got a deadlock or another error from the store"]
+        .assert_eq(search.headline().english());
 }
 
 #[test]
@@ -200,5 +205,8 @@ fn a_request_that_outlives_its_client_is_not_called_delayed() {
         resource.kind = "job"
         client = [{ name = "A", count = 2, skip_if_done = true, steps = ["lock", "read", "call", "write", "unlock"] }]
         fault = [{ crash = "A-1", at = "A-1.call-sent" }]"#;
-    expect![[""]].assert_eq(&answer(text));
+    expect![[r#"
+        Data corrupted: the job was done twice
+        A-1 had already done the job, and nothing stopped A-2 from doing it again. Without the crash, this does not happen.
+        Give the call an idempotency key. The same run then does no damage."#]].assert_eq(&answer(text));
 }
