@@ -28,18 +28,15 @@ pub fn load_work() -> Option<Work> {
 }
 
 /// Saves the user's scenario for the next visit. `known` is what this tab last loaded or saved. Any other design is
-/// another tab's: an experiment leaves it alone, and a design moves it to the shelf.
-pub fn save_work(work: &Work, known: &mut Option<Work>) {
-    if let Some(other) = load_work().filter(|saved| saved.is_design && known.as_ref() != Some(saved)) {
-        if !work.is_design {
-            return;
-        }
-        let mut shelf = load_shelf();
-        shelf.add(other);
-        save(SHELF_KEY, shelf);
+/// another tab's: an experiment leaves it alone, and a design replaces it and returns it for the shelf.
+pub fn save_work(work: &Work, known: &mut Option<Work>) -> Option<Work> {
+    let other = load_work().filter(|saved| saved.is_design && known.as_ref() != Some(saved));
+    if other.is_some() && !work.is_design {
+        return None;
     }
     save(WORK_KEY, work);
     *known = Some(work.clone());
+    other
 }
 
 /// Returns the user's earlier designs.

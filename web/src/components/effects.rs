@@ -34,15 +34,7 @@ pub fn use_effects(state: &State, dispatch: &Callback<Action>) {
     });
     use_effect_with(state.game.solved.clone(), storage::save_solved);
     use_effect_with(state.session(), storage::save_session);
-    use_effect_with(state.shelf.clone(), storage::save_shelf);
-    let known = use_mut_ref(|| None);
-    use_effect_with((), {
-        let known = known.clone();
-        move |()| *known.borrow_mut() = storage::load_work()
-    });
-    use_effect_with(state.work.clone().filter(|_| !state.is_work_linked && state.view != View::Embed), move |work| {
-        work.iter().for_each(|work| storage::save_work(work, &mut known.borrow_mut()))
-    });
+    use_saved_work(state, dispatch);
     use_scrolling(state);
     use_routing(state, dispatch);
     use_lessons(state, dispatch);
@@ -263,4 +255,18 @@ fn timeline_shortcut(key: &str) -> Option<Action> {
         "Ctrl+Shift+z" | "Ctrl+y" => Action::Redo,
         _ => return None,
     })
+}
+
+/// Saves the user's work and the shelf.
+#[hook]
+fn use_saved_work(state: &State, dispatch: &Callback<Action>) {
+    use_effect_with(state.shelf.clone(), storage::save_shelf);
+    let (known, dispatch) = (use_mut_ref(|| None), dispatch.clone());
+    let at_start = known.clone();
+    use_effect_with((), move |()| *at_start.borrow_mut() = storage::load_work());
+    use_effect_with(state.work.clone().filter(|_| !state.is_work_linked && state.view != View::Embed), move |work| {
+        if let Some(replaced) = work.as_ref().and_then(|work| storage::save_work(work, &mut known.borrow_mut())) {
+            dispatch.emit(Action::Design(DesignAction::Shelve(replaced)));
+        }
+    });
 }

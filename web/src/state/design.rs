@@ -36,6 +36,8 @@ pub enum DesignAction {
     Apply,
     /// Returns to a design from the shelf.
     Restore(Work),
+    /// Puts another tab's design on the shelf.
+    Shelve(Work),
     /// Shows the slide with this index, if the review has one.
     Present(usize),
     /// Returns from the slides to the form.
@@ -116,6 +118,7 @@ impl State {
                 self.shelve_work();
                 return State { work: Some(design), is_work_linked: false, error: None, ..self };
             }
+            (DesignAction::Shelve(other), _) => self.shelf.add(other),
             (DesignAction::Edit(edit), _) => return self.edit_design(edit),
             (DesignAction::Apply, JobStatus::Done(page)) => {
                 self.shelve_work();
