@@ -43,7 +43,9 @@ addEventListener("click", (event) => {
   // A link to the application. Back returns to the section that has it.
   history.replaceState(history.state, "", urlWithGuide(`${openGuide()[0]}#${link.closest("section")?.id ?? ""}`));
   goToGuide(null);
-  if (fragment) location.replace(`#${fragment}`);
+  const language = new URLSearchParams(path).get("lang");
+  const query = language && language !== document.documentElement.lang ? path : "";
+  location.replace(query + (fragment ? `#${fragment}` : location.hash));
 });
 addEventListener("popstate", showGuide);
 addEventListener("locklab-started", showGuide);

@@ -196,7 +196,9 @@ fn summarize(scene: &Scene, folded: &[Item], block_len: usize) -> Option<Fold> {
         ExchangeTarget::Service(Phase::Renew) if first.is_lost() => {
             (tr!("renews"), tr!("{count} failed renewal" | "{count} failed renewals", count))
         }
-        ExchangeTarget::Service(Phase::Renew) => (tr!("renews"), tr!("{count} renewal" | "{count} renewals", count)),
+        ExchangeTarget::Service(Phase::Renew) => {
+            (tr!("renews"), tr!("{count} more renewal" | "{count} more renewals", count))
+        }
         ExchangeTarget::Service(Phase::Check) => (tr!("checks"), tr!("{count} check" | "{count} checks", count)),
         _ => (tr!("tries"), tr!("{count} retry" | "{count} retries", count)),
     };
