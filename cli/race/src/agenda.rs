@@ -1,7 +1,8 @@
 //! The queue of trials that are still to run, and the requirements that earlier trials have met.
 //!
-//! A trial runs both requests and pauses one of them at a [step](crate::Step). A [`Requirement`] is something that must
-//! be tested before the search may pass, such as a pause at one particular write.
+//! A trial runs both requests and pauses one of them at a [step](crate::Step). A search passes only once it has
+//! run all of them. Some give no result, as when a client times out, so a [`Requirement`] records what at least one
+//! conclusive trial must have tested, such as one particular write.
 //!
 //! The agenda starts with a pause at each conflicting step of the [`Baseline`], which records what the requests do in
 //! serial runs (one after the other). A trial's result can add more trials: one with a further
@@ -11,7 +12,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::actor::Actor;
-use crate::approaches::{approaches, is_bypassed};
 use crate::baseline::Baseline;
 use crate::locks::{LockAction, RequestHold};
 use crate::plan::{Kind, Preemption, TrialPlan};
@@ -24,7 +24,7 @@ use crate::trial::{Blocked, Trial, TrialOutcome};
 /// The most long pauses for one requirement. Each takes seconds.
 const MAX_LONG_PAUSES: usize = 3;
 
-/// The priority of a trial. Earlier variants run first.
+/// The priority of a trial among those with as many pauses. Earlier variants run first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rank {
     /// A write to something that the request has read. Most races show there.
@@ -37,10 +37,8 @@ pub(crate) enum Rank {
     Fault,
     /// A further preemption, after a trial in which a request sent a conflicting step that it does not send alone.
     Branch,
-    /// A conflicting read, or a trial whose requirement another trial has already met.
-    Extra,
-    /// Any other schedule with this many preemptions.
-    Schedule(usize),
+    /// Any other pause.
+    Other,
     /// A pause that lasts until the blocked request stops waiting. These are slow, so they run last.
     LongPause,
 }
@@ -68,12 +66,6 @@ pub(crate) struct Agenda<'a> {
     pub requirements: BTreeMap<Requirement, bool>,
     /// The requirements that were dropped, because their write never came when a trial was to pause at it.
     pub vanished: BTreeSet<Requirement>,
-    /// The writes that the other request has [bypassed](crate::approaches), each with the most pauses that were tried.
-    bypassed: BTreeMap<Requirement, usize>,
-    /// Those of them whose next approach is still to be chosen.
-    awaiting_approach: BTreeSet<Requirement>,
-    /// For each write and number of pauses, the approach whose pauses are the latest.
-    approaches: BTreeMap<(Requirement, usize), TrialPlan>,
     /// The number of long pauses that each requirement has had.
     long_pauses: BTreeMap<Requirement, usize>,
     /// Whether both requests have been seen to use one connection. Fewer schedules can then be skipped as equivalent.
@@ -89,9 +81,6 @@ impl<'a> Agenda<'a> {
             planned: BTreeSet::new(),
             requirements: BTreeMap::new(),
             vanished: BTreeSet::new(),
-            bypassed: BTreeMap::new(),
-            awaiting_approach: BTreeSet::new(),
-            approaches: BTreeMap::new(),
             long_pauses: BTreeMap::new(),
             shares_connection: false,
         };
@@ -102,22 +91,16 @@ impl<'a> Agenda<'a> {
         agenda
     }
 
-    /// Returns the pending trials, in order. A trial whose requirement is no longer open ranks as `Extra` at best.
+    /// Returns the pending trials, those with the fewest pauses first.
     pub fn pending(&self) -> Vec<&Candidate> {
         let mut pending: Vec<&Candidate> = self.pending.iter().collect();
-        pending.sort_by_key(|candidate| match candidate.requirement {
-            Some(_) if !self.is_required(candidate) => candidate.rank.max(Rank::Extra),
-            _ => candidate.rank,
-        });
+        pending.sort_by_key(|candidate| (candidate.plan.preemptions.len(), candidate.rank));
         pending
     }
 
-    /// Returns whether the candidate would meet a requirement that is still open.
-    pub fn is_required(&self, candidate: &Candidate) -> bool {
-        candidate.requirement.as_ref().is_some_and(|requirement| {
-            let needs_approach = self.bypassed.get(requirement) >= Some(&candidate.plan.preemptions.len());
-            self.requirements.get(requirement) == Some(&false) && !needs_approach
-        })
+    /// Returns whether the candidate would be the first conclusive trial of its requirement.
+    pub fn is_untested(&self, candidate: &Candidate) -> bool {
+        candidate.requirement.as_ref().is_some_and(|requirement| self.requirements.get(requirement) == Some(&false))
     }
 
     /// Takes the plan of `trial` off the agenda, and adds the trials that its result calls for.
@@ -142,9 +125,7 @@ impl<'a> Agenda<'a> {
         if is_passed_pause && self.tested_actors.contains(&trial.plan.first().actor) {
             self.add_long_pause(trial);
             self.add_continuations(trial);
-            self.note_approaches(trial);
         }
-        self.add_approaches();
     }
 
     /// Adds an error and an expiry at each step that is sent under the lock with this name.
@@ -178,7 +159,7 @@ impl<'a> Agenda<'a> {
         }
     }
 
-    /// Adds a pause at each step of `actor` that can conflict. Only the pauses at writes are required.
+    /// Adds a pause at each step of `actor` that can conflict.
     fn add_pauses(&mut self, actor: Actor) {
         let baseline = self.baseline;
         let profile = &baseline.profiles[actor];
@@ -218,13 +199,6 @@ impl<'a> Agenda<'a> {
 
     /// Notes whether `trial` has met the requirement of `candidate`, and plans another attempt if that may help.
     fn meet_or_retry(&mut self, requirement: &Requirement, candidate: &Candidate, trial: &Trial, is_conclusive: bool) {
-        if is_bypassed(self.baseline, trial) {
-            if self.is_required(candidate) {
-                self.bypassed.insert(requirement.clone(), trial.plan.preemptions.len());
-                self.awaiting_approach.insert(requirement.clone());
-            }
-            return;
-        }
         if is_conclusive {
             self.requirements.insert(requirement.clone(), true);
             self.vanished.remove(requirement);
@@ -234,7 +208,7 @@ impl<'a> Agenda<'a> {
             return;
         }
         let can_retry = trial.plan.kind == Kind::Pause || trial.outcome == TrialOutcome::Missed;
-        if !self.is_required(candidate) || !can_retry {
+        if !self.is_untested(candidate) || !can_retry {
             return;
         }
         let last = trial.plan.last();
@@ -296,41 +270,12 @@ impl<'a> Agenda<'a> {
         }
     }
 
-    fn note_approaches(&mut self, trial: &Trial) {
-        for Continuation { plan, step } in approaches(self.baseline, trial) {
-            let best = self
-                .approaches
-                .entry((self.requirement_for(step), plan.preemptions.len()))
-                .or_insert_with(|| plan.clone());
-            if *best < plan {
-                *best = plan;
-            }
-        }
-    }
-
-    /// Plans an approach to each bypassed write, once the other required pauses have shown the best one.
-    fn add_approaches(&mut self) {
-        if self.pending.iter().any(|candidate| candidate.plan.kind == Kind::Pause && self.is_required(candidate)) {
-            return;
-        }
-        for requirement in std::mem::take(&mut self.awaiting_approach) {
-            let Some(plan) = self.approaches.remove(&(requirement.clone(), self.bypassed[&requirement] + 1)) else {
-                // Wherever one request was paused, a guard kept the other from this write.
-                self.requirements.insert(requirement, true);
-                continue;
-            };
-            self.pending.retain(|candidate| candidate.plan != plan);
-            self.planned.insert(plan.clone());
-            self.pending.push(Candidate { plan, rank: Rank::Write, requirement: Some(requirement), is_retry: false });
-        }
-    }
-
     /// If B sends the same steps as A, its writes are recorded under A, so that they are not listed twice.
     fn requirement_for(&self, write: &Step) -> Requirement {
         Requirement::write(if self.tested_actors.contains(&write.actor) { write.actor } else { Actor::A }, write)
     }
 
-    /// Adds the plans that extend `trial` by one preemption. One at a write that is not a usual step is required.
+    /// Adds the plans that extend `trial` by one preemption. A write that is not a usual step is a new requirement.
     fn add_continuations(&mut self, trial: &Trial) {
         let baseline = self.baseline;
         let is_new =
@@ -342,7 +287,7 @@ impl<'a> Agenda<'a> {
             if is_new(step) && step.may_write() {
                 self.add(plan, Rank::Write, Some(self.requirement_for(step)));
             } else {
-                let rank = if has_branched { Rank::Branch } else { Rank::Schedule(plan.preemptions.len()) };
+                let rank = if has_branched { Rank::Branch } else { Rank::Other };
                 self.add(plan, rank, None);
             }
         }
@@ -377,6 +322,6 @@ fn rank(profile: &Profile, index: usize) -> Rank {
     } else if step.may_write() {
         Rank::Write
     } else {
-        Rank::Extra
+        Rank::Other
     }
 }

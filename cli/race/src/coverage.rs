@@ -1,7 +1,7 @@
 //! What a search for races tested, and whether that is enough for a pass.
 //!
-//! A pass needs a conclusive [trial](crate::Trial) for each [`Requirement`], such as a pause at each write that
-//! conflicts with a [step](crate::Step) of the other request. The *baseline* is what the requests do in serial runs.
+//! A pass needs a search that has finished, with a conclusive [trial](crate::Trial) for each [`Requirement`].
+//! The *baseline* is what the requests do in serial runs.
 
 use locklab_core::i18n::{Text, tr};
 use locklab_core::time::Span;
@@ -18,6 +18,9 @@ use crate::trial::{Trial, TrialOutcome};
 /// An estimate of the budget is rounded up to a multiple of this.
 const BUDGET_STEP: Span = Span::from_secs(10);
 
+/// The trials that are still to run plan further ones, so the estimate multiplies their time by this.
+const GROWTH: u64 = 4;
+
 /// Which of the requirements for a pass have had a conclusive trial.
 #[derive(Clone, Debug, Serialize)]
 pub struct ScheduleCoverage {
@@ -29,7 +32,7 @@ pub struct ScheduleCoverage {
     pub locks: Vec<String>,
     /// The writes, commits, long waits and errors that were not tested.
     pub untested: Vec<Text>,
-    /// A time budget that would probably be enough to test them. `None` unless the search ran out of time.
+    /// A time budget that would probably be enough to finish. `None` unless the search ran out of time.
     #[serde(skip)]
     pub(crate) budget_needed: Option<Span>,
 }
@@ -61,14 +64,14 @@ impl ScheduleCoverage {
         let writes = || required.iter().filter(|(requirement, _)| requirement.kind() == Kind::Pause);
         let untested = required.iter().filter(|(_, is_met)| !**is_met);
         let time_needed = search.time_needed(conditions.long_pause);
-        // The time is doubled, because the trials that are still to run can reveal further locks and branches.
-        let estimate = conditions.budget + time_needed + time_needed;
+        let estimate =
+            Span(conditions.budget.micros() + time_needed.micros() * GROWTH).max(conditions.budget + conditions.budget);
         ScheduleCoverage {
             writes: writes().count() as u64,
             tested_writes: writes().filter(|(_, is_met)| **is_met).count() as u64,
             locks: search.locks.iter().map(|lock| search.baseline.mask_tokens(lock, [])).collect(),
             untested: untested.map(|(requirement, _)| requirement.describe()).collect(),
-            budget_needed: (time_needed > Span::ZERO && !conditions.is_interrupted)
+            budget_needed: (!search.remaining().is_empty() && !conditions.is_interrupted)
                 .then(|| Span(estimate.micros().next_multiple_of(BUDGET_STEP.micros()))),
         }
     }
@@ -97,6 +100,15 @@ impl ScheduleCoverage {
         }
         if let Some(obstacle) = serial_obstacle(search.baseline, &conditions.scope, &search.locks) {
             return Some(obstacle);
+        }
+        if let Some(next) = search.remaining().first() {
+            let trials = tr!("{count} trial" | "{count} trials", count = search.trials.len() as u64);
+            return Some(tr!(
+                "no race found in {trials}, but the time ran out among the schedules with {pauses} pause"
+                    | "no race found in {trials}, but the time ran out among the schedules with {pauses} pauses",
+                pauses = next.plan.preemptions.len() as u64,
+                trials
+            ));
         }
         let count = self.untested.len() as u64;
         match self.untested.as_slice() {

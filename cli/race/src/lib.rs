@@ -30,8 +30,8 @@
 //!    for a lock that will not be released.
 //! 4. Experiments decide whether the failure counts (`confirm`). It must recur, for example, and the delay alone
 //!    must not cause it. `edges` then finds the steps at which it happens, and `cause` explains it.
-//! 5. A search without a failure passes only if it has met every `requirement`, such as a pause at each conflicting
-//!    write. Otherwise `coverage` says why there is no result.
+//! 5. A search without a failure passes only if it has run the whole agenda, and if its trials were conclusive for
+//!    every `requirement`. Otherwise `coverage` says why there is no result.
 //!
 //! # Inferences that can change the exit code
 //!
@@ -42,7 +42,7 @@
 //! | --- | --- |
 //! | `conflict`, [`sql`] | Which steps can conflict, and so need a trial |
 //! | `noise`, [`schedule::admit`] | Which messages are background traffic, and so are never paused |
-//! | `requirement::first_in_loop` | Which steps repeat in a loop, and so need only one trial |
+//! | `requirement::first_in_loop` | Which steps repeat in a loop, and so need only one conclusive trial |
 //! | `Baseline::paused` | That B needs no trials of its own, because it does the same as A |
 //! | `schedule::progress` | That a request is blocked, has finished or has given up |
 //! | `schedule::situation`, `schedule::finishing` | That the work of a run is over, or that it is stuck |
@@ -65,7 +65,6 @@ mod actor;
 mod address;
 mod agenda;
 mod answers;
-mod approaches;
 mod baseline;
 mod cause;
 mod comparison;

@@ -103,14 +103,9 @@ fn gaps(search: &RaceSearch, coverage: &ScheduleCoverage, conditions: &Condition
     let budget = conditions.budget;
     if conditions.is_interrupted && !search.is_replay {
         gaps.push(tr!("The search was interrupted, with {left_out} of the planned trials left.", left_out).into());
-    } else if !coverage.untested.is_empty()
-        && let Some(needed) = coverage.budget_needed
-    {
-        let text = tr!("The budget of {budget} ran out. About {needed} would probably be enough.", budget, needed);
-        gaps.push(Remark::new(text, tr!("Raise it with `--timeout`.")));
-    } else if left_out > 0 {
+    } else if let Some(needed) = coverage.budget_needed {
         let text = tr!("The budget of {budget} ran out, with {left_out} of the planned trials left.", budget, left_out);
-        gaps.push(Remark::new(text, tr!("Raise it with `--timeout`.")));
+        gaps.push(Remark::new(text, tr!("Try `--timeout {needed}`.", needed = needed.to_string())));
     }
     if !coverage.untested.is_empty() && search.trials.iter().any(|trial| trial.outcome.has_timed_out()) {
         gaps.push(tr!("A client timed out while its step was held. Raise its time-out for this test.").into());

@@ -25,7 +25,7 @@ pub struct RaceReport {
     pub races: Vec<RaceFinding>,
     /// The failures that need a lease to expire. With `--deny expiry`, those are in `races` instead.
     pub limits: Vec<RaceFinding>,
-    /// How many of the required [trials](crate::Trial) were conclusive, and what was not tested.
+    /// What the conclusive [trials](crate::Trial) tested, and what was not tested.
     pub coverage: ScheduleCoverage,
     /// What was compared with the serial orders, and what was left out. `None` if the user gave a `check`.
     pub comparison: Option<ComparedScope>,

@@ -3,8 +3,7 @@
 //! A trial fails if the user's check fails, or if there is a [`Difference`] from running the requests one after the
 //! other. A confirmed failure is recorded as a [`Window`].
 //!
-//! The agenda holds the planned trials. A trial is *required* if it meets an open [`Requirement`], such as a pause at
-//! a conflicting write. The [`Baseline`] says what each request does when the two do not overlap.
+//! The agenda holds the planned trials. The [`Baseline`] says what each request does when the two do not overlap.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,7 +20,6 @@ use crate::obstacle::serial_obstacle;
 use crate::plan::{Kind, Point, Preemption, TrialId, TrialPlan};
 use crate::preemptions::numbered_steps;
 use crate::repetition::first_answers;
-use crate::requirement::Requirement;
 use crate::step::Step;
 use crate::trace::RunTrace;
 use crate::trial::{Blocked, Trial, TrialOutcome};
@@ -43,9 +41,6 @@ pub trait Lab {
 
     /// Returns what is left of the time budget.
     fn time_left(&self) -> Span;
-
-    /// Returns how long a long pause lasts at most.
-    fn long_pause(&self) -> Span;
 
     /// Reports the progress. It is called before each trial.
     fn show(&mut self, progress: RaceProgress);
@@ -123,7 +118,9 @@ impl<'a> RaceSearch<'a> {
     /// # Errors
     /// Returns the first error of the lab.
     pub fn run<L: Lab>(&mut self, lab: &mut L) -> Result<(), L::Error> {
-        while let Some(plan) = self.next_plan(lab) {
+        while lab.time_left() > Span::ZERO
+            && let Some(plan) = self.remaining().first().map(|next| next.plan.clone())
+        {
             if self.try_and_confirm(&plan, lab)? {
                 self.find_edges(lab)?;
             }
@@ -165,20 +162,20 @@ impl<'a> RaceSearch<'a> {
 
     /// Returns the trials that the search would still run, in order.
     ///
-    /// Once a race has been found, only required trials remain: those without which a search could not pass.
+    /// Once a race has been found, the verdict is settled. Only the untested writes and locks then get a trial.
     pub(crate) fn remaining(&self) -> Vec<&Candidate> {
         let mut remaining = if self.is_replay { Vec::new() } else { self.agenda.pending() };
         let has_differences =
             self.windows.iter().any(|window| window.class != Kind::Expiry && window.difference.is_some());
         let is_in_window = |plan: &TrialPlan| self.windows.iter().any(|window| window.contains(plan));
         remaining.retain(|candidate| {
-            let is_required = self.agenda.is_required(candidate);
+            let is_untested = self.agenda.is_untested(candidate);
             match (has_differences, self.has_found_race()) {
                 // The first difference is often not the worst, so even the pauses within a window still run.
-                (true, _) => is_required && (candidate.plan.kind == Kind::Pause || !is_in_window(&candidate.plan)),
+                (true, _) => is_untested && (candidate.plan.kind == Kind::Pause || !is_in_window(&candidate.plan)),
                 // After a race without a named difference, such as a failed check, try only the likeliest steps.
                 (false, true) => {
-                    is_required && candidate.rank == Rank::WriteAfterRead && !is_in_window(&candidate.plan)
+                    is_untested && candidate.rank == Rank::WriteAfterRead && !is_in_window(&candidate.plan)
                 }
                 (false, false) => self.trials.len() < self.max_trials && !is_in_window(&candidate.plan),
             }
@@ -220,30 +217,16 @@ impl<'a> RaceSearch<'a> {
         trial.outcome.problem().is_some() && self.windows.iter().all(|window| !window.contains(&trial.plan))
     }
 
-    /// Estimates the time for the requirements that are still open: the mean duration of a trial for each, plus
-    /// `long_pause` for each that needs a long pause.
+    /// Estimates the time for the remaining trials, without those that they will add.
     pub(crate) fn time_needed(&self, long_pause: Span) -> Span {
         let short = self.trials.iter().filter(|trial| trial.plan.kind != Kind::LongPause);
         let mean = short.clone().map(|trial| trial.duration.micros()).sum::<u64>() / short.count().max(1) as u64;
-        let required = self.remaining().into_iter().filter(|candidate| self.agenda.is_required(candidate));
-        let open: BTreeSet<&Requirement> = required.filter_map(|candidate| candidate.requirement.as_ref()).collect();
-        let long = open.iter().filter(|requirement| requirement.kind() == Kind::LongPause).count() as u64;
-        Span(mean * open.len() as u64 + long_pause.micros() * long)
-    }
-
-    /// Returns the next trial in the agenda's order, except that the required trials go first when time is short.
-    fn next_plan(&self, lab: &impl Lab) -> Option<TrialPlan> {
-        if lab.time_left() == Span::ZERO {
-            return None;
-        }
         let remaining = self.remaining();
-        let longest =
-            self.trials.iter().filter(|trial| trial.plan.kind != Kind::LongPause).map(|trial| trial.duration).max();
-        let is_short_of_time = lab.time_left() < self.time_needed(lab.long_pause()) + longest.unwrap_or_default();
-        if is_short_of_time && let Some(required) = remaining.iter().find(|next| self.agenda.is_required(next)) {
-            return Some(required.plan.clone());
-        }
-        remaining.first().map(|candidate| candidate.plan.clone())
+        // One long pause usually settles all that wait for the same thing.
+        let waits = BTreeSet::from_iter(
+            remaining.iter().filter(|it| it.plan.kind == Kind::LongPause).map(|it| &it.requirement),
+        );
+        Span(mean * remaining.len() as u64 + long_pause.micros() * waits.len() as u64)
     }
 
     /// Runs a trial. If it fails in a new way and experiments confirm that, adds a window and returns true.

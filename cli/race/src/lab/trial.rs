@@ -103,10 +103,6 @@ impl Lab for Trials<'_, '_> {
         Span(self.application.options.budget.micros().saturating_sub(elapsed(self.budget_start).micros()))
     }
 
-    fn long_pause(&self) -> Span {
-        self.application.options.long_pause
-    }
-
     fn show(&mut self, progress: RaceProgress) {
         self.application.console.show_progress(progress);
     }
@@ -225,6 +221,11 @@ impl<'a, 'r> Trials<'a, 'r> {
             RequestStatus::Finished => None,
         };
         Ok(Report { blocked, ..report })
+    }
+
+    /// Returns how long a long pause lasts at most.
+    fn long_pause(&self) -> Span {
+        self.application.options.long_pause
     }
 
     /// Repeats the pauses of `trial`, at the same steps and for the same time, but runs one request after the other.

@@ -197,10 +197,6 @@ impl Lab for ModelLab {
         Span::from_secs(self.runs_left)
     }
 
-    fn long_pause(&self) -> Span {
-        Span::ZERO
-    }
-
     fn show(&mut self, _: RaceProgress) {}
 }
 

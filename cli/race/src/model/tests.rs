@@ -91,10 +91,20 @@ fn steps_that_cannot_conflict_cost_no_trial() {
 }
 
 #[test]
-fn a_step_that_a_loop_repeats_counts_once() {
-    let mut lab = lab(&["add x; add y"; 20].join("; "));
-    lab.runs_left = 2;
-    assert_eq!(search(&mut lab).verdict, RaceVerdict::NoRaceFound);
+fn only_a_finished_search_passes_and_it_tries_the_fewest_pauses_first() {
+    let instructions = "add x; get y; add y; get x; add x";
+    let whole = search(&mut lab(instructions));
+    let pauses = Vec::from_iter(whole.trials.iter().map(|trial| trial.id.to_string().matches(':').count()));
+    assert!(whole.verdict == RaceVerdict::NoRaceFound && pauses.is_sorted() && pauses.contains(&3), "{pauses:?}");
+    for (runs, pauses) in pauses.iter().enumerate() {
+        let mut lab = lab(instructions);
+        lab.runs_left = runs as _;
+        let headline = search(&mut lab).headline();
+        assert!(
+            headline.english().contains(&format!("ran out among the schedules with {pauses} pause")),
+            "{headline:?}"
+        );
+    }
 }
 
 #[test]
@@ -105,11 +115,11 @@ fn a_pass_needs_every_write_a_long_pause_and_an_error() {
         lab.runs_left = runs;
         search(&mut lab)
     };
-    let report = (1..20).map(verdict_after).find(|report| report.verdict != RaceVerdict::Inconclusive).unwrap();
+    let report = (1..60).map(verdict_after).find(|report| report.verdict != RaceVerdict::Inconclusive).unwrap();
     let count = |kind| report.trials.iter().filter(|trial| trial.kind == kind).count();
     assert_eq!((report.verdict, report.coverage.locks.as_slice()), (RaceVerdict::NoRaceFound, &["l".to_owned()][..]));
     assert!(count(Kind::Pause) >= 4 && count(Kind::Error) >= 1, "{:?}", report.trials);
-    assert_eq!(report.trials.last().unwrap().kind, Kind::LongPause);
+    assert_eq!(count(Kind::LongPause), 1);
 
     let short = verdict_after(1);
     assert!(short.coverage.untested.iter().any(|item| item.english() == "A's `INCR y`"), "{:?}", short.coverage);
@@ -159,7 +169,7 @@ fn requests_without_common_data_do_not_pass() {
 
 #[test]
 fn no_budget_passes_a_race_behind_a_guard() {
-    let verdicts = (1..12).map(|runs| {
+    let verdicts = (1..40).map(|runs| {
         let mut lab = lab("add a; add b; get g; unless; put g; unless; get x; unless; add x");
         lab.runs_left = runs;
         search(&mut lab).verdict
