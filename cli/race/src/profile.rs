@@ -31,6 +31,8 @@ pub struct Profile {
     pub longest_step_gap: Span,
     /// Whether some steps came after the action had exited.
     pub has_late_steps: bool,
+    /// The same, when it ran after the other request.
+    has_late_steps_when_second: bool,
     /// Whether it was seen to do several things at once, so that a part of it can go on while another is held.
     pub has_background_work: bool,
     /// Tells whether two of its answers mean the same.
@@ -60,6 +62,7 @@ impl Profile {
             longest_gap: stable.iter().map(|trace| longest_gap(all_times(trace))).max().unwrap_or_default(),
             longest_step_gap: longest_gap(trace.steps.iter().map(|step| step.sent).collect()),
             has_late_steps: stable.iter().any(|trace| has_late_steps(trace, actor)),
+            has_late_steps_when_second: seconds().any(|trace| has_late_steps(trace, actor)),
             likeness: Likeness::learn(runs),
             first_answers: firsts.iter().filter_map(|trace| trace.answer(actor)).cloned().collect(),
             second_answers: seconds().filter_map(|trace| trace.answer(actor)).cloned().collect(),
@@ -101,6 +104,12 @@ impl Profile {
     /// later steps are ruled out only if none were ever seen, and `answer` is not the one it gives when it runs first.
     pub fn may_work_after(&self, answer: Option<&Answer>) -> bool {
         self.has_late_steps || answer.is_none_or(|answer| self.is_first_answer(answer))
+    }
+
+    /// Returns whether `answer` ends the request: it is not the answer of a request that runs first, and no serial run
+    /// has sent a step after such an answer.
+    pub(crate) fn is_refusal(&self, answer: &Answer) -> bool {
+        !self.is_first_answer(answer) && !self.has_late_steps_when_second
     }
 
     /// Returns whether the request gives this answer when it runs first.

@@ -30,8 +30,10 @@ pub fn identify(run: &ScheduledRun, baseline: Option<&Baseline>, step: &Step) ->
         (_, Standing::Held(held), Some(baseline)) => {
             belongs_to_held_request(run, baseline, &run.trace.steps[held.index], step).then_some(other)
         }
-        // The other request is not held, so it may have woken, unless it is still waiting for a reply.
-        (_, Standing::Parked | Standing::Moving, Some(baseline)) if !awaits_reply(run, other) => {
+        // The other request is not held, so it may have woken, unless it has ended or still waits for a reply.
+        (_, Standing::Parked | Standing::Moving, Some(baseline))
+            if !awaits_reply(run, other) && !has_ended_with_refusal(run, baseline, other) =>
+        {
             Some(likelier_sender(run, baseline, step))
         }
         _ => None,
@@ -86,6 +88,10 @@ fn likelier_sender(run: &ScheduledRun, baseline: &Baseline, step: &Step) -> Acto
         .or_else(|| sole_match(|actor| last(actor).is_some_and(|last| last.label == step.label)))
         .or_else(|| sole_match(|actor| last(actor).is_some_and(|last| last.origin == step.origin)))
         .unwrap_or(previous.map_or(step.actor, |previous| previous.actor))
+}
+
+fn has_ended_with_refusal(run: &ScheduledRun, baseline: &Baseline, actor: Actor) -> bool {
+    run.trace.answer(actor).is_some_and(|answer| baseline.profiles[actor].is_refusal(answer))
 }
 
 /// Returns the request for which `fits` is true, if there is exactly one.

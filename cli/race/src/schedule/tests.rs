@@ -255,3 +255,10 @@ fn work_after_the_response_ends_with_its_usual_last_step_or_a_long_silence() {
         assert_eq!(finishing.has_finished(&replay.run, A, Time(10_000), true), has_finished, "{events} at {millis}");
     }
 }
+
+#[test]
+fn a_request_that_has_ended_with_a_refusal_does_not_get_the_late_steps_of_the_other() {
+    let mut replay = Replay::new(baseline(COUNTER), &[1]);
+    replay.play("0 A starts, 10 A GET n, 20 A SET n, 30 B starts, 40 B GET n, 50 B exits 22, 51 B yields, 90 A GET n");
+    assert_eq!(replay.senders(), "AABA");
+}
