@@ -13,7 +13,7 @@ use crate::step::{Access, ReplyKind, Step, list_labels};
 use crate::trace::Answer;
 use crate::trial::{Trial, TrialOutcome};
 
-/// Says why a repetition leaves a trial in doubt, or what it has added to a trial that passed.
+/// Says why a repetition leaves a trial in doubt.
 pub(crate) fn side_effects(search: &RaceSearch) -> Option<Text> {
     search.trials.iter().filter(|trial| trial.plan.kind != Kind::Expiry).find_map(|trial| {
         let (id, repetition) = (trial.plan.id().to_string(), &trial.repetition);

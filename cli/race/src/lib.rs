@@ -49,7 +49,7 @@
 //! | `schedule::sender` | Which request a server was working for when it sent a step |
 //! | [`Baseline::turned_away`] | Which requests were refused, and are sent again before a failure counts |
 //! | `doubts`, `crash` | That an unusual answer is a refusal or a crash |
-//! | `repetition` | That a write only counts requests |
+//! | `repetition` | That a refused request has written nothing, so that sending it again is fair |
 //! | `workers`, [`Baseline::duplicate_work`] | That two workers have done the same job |
 //! | `expiry` | That a failure is due to an expired lease and is no race, because a key vanished after its TTL |
 //! | `comparison::masks` | How much of a value that varies between runs is hidden |

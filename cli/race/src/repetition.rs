@@ -37,10 +37,8 @@ impl Repetition {
             _ => {}
         }
         self.side_effects = changed.iter().map(|difference| difference.name.clone()).collect();
-        let was_right = before.split_by(Some(&after)).shared.is_none();
-        // Any other write may be a debit that the refusal should have undone.
-        let only_counts_requests = changed.iter().all(|difference| difference.is_extra_count);
-        if was_right && only_counts_requests { TrialOutcome::TurnedAway } else { TrialOutcome::Unconfirmed(after) }
+        // A count of requests looks just like a debit that the refusal should have undone.
+        TrialOutcome::Unconfirmed(after)
     }
 }
 

@@ -51,9 +51,6 @@ pub struct Difference {
     /// Whether it is a value that the requests write but never read, such as a recorded duration.
     #[serde(skip)]
     pub(crate) is_only_recorded: bool,
-    /// Whether it is one more in a counter that the requests never read.
-    #[serde(skip)]
-    pub(crate) is_extra_count: bool,
 }
 
 /// Orders differences, the worst first.

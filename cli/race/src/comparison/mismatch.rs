@@ -22,15 +22,6 @@ pub struct Mismatch {
     pub is_update: bool,
 }
 
-impl Mismatch {
-    /// Returns whether the trial has a number that is higher by one.
-    pub fn is_one_more(&self) -> bool {
-        let ([Some(found)], [Some(expected)]) = (&self.found[..], &self.expected[..]) else { return false };
-        let numbers = found.parse::<u64>().ok().zip(expected.parse().ok());
-        self.aspect == Aspect::Value && numbers.is_some_and(|(found, expected)| found.checked_sub(expected) == Some(1))
-    }
-}
-
 /// What differs about a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Aspect {

@@ -210,7 +210,6 @@ impl Comparison {
             subject: subject.clone(),
             rank: writer.rank(mismatch, usage.reads + usage.writes),
             is_in_usual_place: self.serial.iter().flat_map(|run| &run.items).any(|item| item.subject == *subject),
-            is_extra_count: usage.reads == 0 && usage.writes > 0 && mismatch.is_one_more(),
             is_only_recorded: mismatch.aspect == Aspect::Value && !may_be_read_back,
         }
     }
