@@ -68,10 +68,3 @@ fn a_check_that_fails_only_once_is_not_a_pass() {
     let lines = ["reset = 'echo >> runs'", "action = 'r INCR n >/dev/null'", "check = 'test $(wc -l < runs) != 6'"];
     assert_no_result(&lines, &[], &["not when it was repeated"]);
 }
-
-#[test]
-fn a_counter_that_a_refused_request_has_raised_passes_only_if_it_is_ignored() {
-    let action = "action = 'r INCR seats >/dev/null; lock l >/dev/null || exit 1; increment; unlock l'";
-    assert_no_result(&[action], &["--only", "pause:A4"], &["seats", "`ignore`"]);
-    Case::new(&[action, "ignore = ['seats']"]).report(0, &["--only", "pause:A4"]);
-}

@@ -55,17 +55,18 @@ fn state_is_compared_without_its_noise_and_has_a_diff() {
 #[test]
 fn a_request_that_is_sent_again_adds_no_difference_and_shows_its_first_answer() {
     let action = "action = 'r INCR requests >/dev/null; lock l || exit; increment; unlock l'";
-    let report = Case::new(&[action]).report(0, &["--only", "pause:A4"]);
-    assert!(
-        report["warnings"].to_string().contains("`requests`") && report["observations"].to_string().contains("busy"),
-        "{report}"
-    );
+    let report = Case::new(&[action, "ignore = ['requests']"]).report(0, &["--only", "pause:A4"]);
+    assert!(report["observations"].to_string().contains("busy"), "{report}");
 }
 
 #[test]
-fn a_debit_or_a_quota_before_the_refusal_gives_no_result() {
-    for first in ["r DECRBY balance 10 >/dev/null", "r RPUSH orders 1 >/dev/null", "[ $(r INCR rate) -le 2 ] || exit 2"]
-    {
+fn a_count_a_debit_or_a_quota_before_the_refusal_gives_no_result() {
+    for first in [
+        "r INCR seats >/dev/null",
+        "r DECRBY balance 10 >/dev/null",
+        "r RPUSH orders 1 >/dev/null",
+        "[ $(r INCR rate) -le 2 ] || exit 2",
+    ] {
         let action = format!("action = '{first}; lock l || exit; increment; unlock l'");
         Case::new(&[&action]).report(3, &["--only", "pause:A4"]);
     }
