@@ -73,7 +73,7 @@ fn lessons_and_game_pass_axe() -> anyhow::Result<()> {
                 page.query(By::Css(selector)).first().await?;
                 ensure_accessible(page, &format!("{route}, {}", appearance.name())).await?;
                 if route == "lessons/v1/5" {
-                    page.click(".answer").await?;
+                    page.click(".answer:last-child").await?;
                     page.click(".continue").await?;
                     page.element(".findings .is-incorrect").await?;
                     ensure_accessible(page, &format!("{route} revealed, {}", appearance.name())).await?;
