@@ -15,6 +15,7 @@ use std::io::{self, Read};
 use std::path::Path;
 
 use locklab_core::locks::LockSpec;
+use locklab_core::teach::lesson::Lesson;
 use locklab_core::tr;
 use toml::de::DeTable;
 
@@ -50,6 +51,9 @@ fn is_supplied_by_user(file: &Path) -> bool {
     }
     // A file that cannot be read may be anything.
     let Ok(text) = read_start(file) else { return true };
+    if starts_as_toml(&text) || Lesson::parse(&text).is_ok() {
+        return true;
+    }
     let Some(kind) = ArgumentKind::of_file(file, &text) else { return false };
     match kind {
         // A report can quote a scenario or a definition, so the whole file must be one.
@@ -60,6 +64,14 @@ fn is_supplied_by_user(file: &Path) -> bool {
         }
         ArgumentKind::History | ArgumentKind::Shard | ArgumentKind::ReplayCode | ArgumentKind::Fault => false,
     }
+}
+
+/// Recognizes a scenario that has a syntax error further down. No report starts with a key or a table.
+fn starts_as_toml(text: &str) -> bool {
+    text.lines()
+        .map(str::trim)
+        .find(|line| !line.is_empty() && !line.starts_with('#'))
+        .is_some_and(|line| DeTable::parse(line).is_ok())
 }
 
 fn read_start(file: &Path) -> io::Result<String> {

@@ -293,6 +293,13 @@ fn output_never_overwrites_an_input_file() {
         assert!(result.stderr.contains("refusing to overwrite the input file"), "{}", result.stderr);
         assert_eq!(fs::read_to_string(scenario).unwrap(), text);
     }
+    let lesson = fs::read_to_string(workspace().join("docs/lessons/04-redlock.md")).unwrap();
+    for (name, work) in [("lesson.md", lesson), ("broken.txt", format!("{text}\nttl ="))] {
+        let file = dir.path().join(name);
+        fs::write(&file, &work).unwrap();
+        assert_eq!(locklab(&["run", scenario, "-o", file.to_str().unwrap()]).code, Some(2));
+        assert_eq!(fs::read_to_string(file).unwrap(), work);
+    }
     // Overwriting an earlier report is allowed.
     let report = dir.path().join("report.txt");
     for _ in 0..2 {
