@@ -52,10 +52,10 @@ pub enum Doubt {
     IneffectiveFault,
     /// A live run fell behind its schedule. Only its driver knows that.
     Late,
-    /// A client was still waiting at the end.
-    StillWaiting,
     /// An update or a call could still take effect at the time limit, although nobody was waiting for it.
     PendingEffect,
+    /// A client was still waiting at the end.
+    StillWaiting,
 }
 
 impl Ending {
@@ -69,12 +69,9 @@ impl Ending {
         }
     }
 
-    /// Returns whether a run without an expectation passes as a test. A time limit may leave a request open.
+    /// Returns whether a run without an expectation passes as a test. A time limit may leave a client waiting.
     pub fn passes(self) -> bool {
-        matches!(
-            self,
-            Ending::Clean | Ending::Uncontended | Ending::InDoubt(Doubt::StillWaiting | Doubt::PendingEffect)
-        )
+        matches!(self, Ending::Clean | Ending::Uncontended | Ending::InDoubt(Doubt::StillWaiting))
     }
 }
 
@@ -108,10 +105,10 @@ impl Report {
         };
         if !self.ineffective_faults.is_empty() {
             ending.with_doubt(Doubt::IneffectiveFault)
-        } else if self.still_waiting {
-            ending.with_doubt(Doubt::StillWaiting)
         } else if self.pending_effect {
             ending.with_doubt(Doubt::PendingEffect)
+        } else if self.still_waiting {
+            ending.with_doubt(Doubt::StillWaiting)
         } else {
             ending
         }
