@@ -9,6 +9,7 @@
 //! [preemption](crate::Preemption), a long pause where a request was blocked, or faults under a key that has proved to
 //! be a lock.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::actor::Actor;
@@ -94,7 +95,11 @@ impl<'a> Agenda<'a> {
     /// Returns the pending trials, those with the fewest pauses first.
     pub fn pending(&self) -> Vec<&Candidate> {
         let mut pending: Vec<&Candidate> = self.pending.iter().collect();
-        pending.sort_by_key(|candidate| (candidate.plan.preemptions.len(), candidate.rank));
+        pending.sort_by_key(|Candidate { plan, rank, .. }| {
+            // Further pauses bring both requests past their guards. The later the first one, the more guards are behind it.
+            let pauses = plan.preemptions.len();
+            (pauses, *rank, (pauses > 1).then_some(Reverse(plan.first().index)))
+        });
         pending
     }
 

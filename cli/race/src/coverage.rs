@@ -16,7 +16,7 @@ use crate::search::RaceSearch;
 use crate::trial::{Trial, TrialOutcome};
 
 /// An estimate of the budget is rounded up to a multiple of this.
-const BUDGET_STEP: Span = Span::from_secs(10);
+const BUDGET_STEP: Span = Span::from_secs(60);
 
 /// The trials that are still to run plan further ones, so the estimate multiplies their time by this.
 const GROWTH: u64 = 4;
