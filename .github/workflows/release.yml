@@ -10,15 +10,20 @@ jobs:
     strategy:
       matrix:
         include:
-          # Linux uploads every .tar.gz and .html file.
-          - { os: ubuntu-latest, container: "rust:1-bookworm", files: "locklab-*.[th]*" }
-          - { os: macos-latest, container: "", files: "*-macos.tar.gz" }
-          - { os: windows-latest, container: "", files: "*-windows.tar.gz" }
+          # This one also uploads the site and the HTML file.
+          - { os: ubuntu-latest, files: "locklab-*.[th]*" }
+          - { os: ubuntu-24.04-arm, files: "*-linux.tar.gz" }
+          - { os: macos-latest, files: "*-macos.tar.gz" }
+          - { os: windows-latest, files: "*-windows.zip" }
     runs-on: ${{ matrix.os }}
-    container: ${{ matrix.container }}
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
+      - if: runner.os == 'Linux'
+        run: |
+          python3 -m venv "$RUNNER_TEMP/zig"
+          "$RUNNER_TEMP/zig/bin/pip" install cargo-zigbuild==0.24.1 ziglang==0.17.1
+          echo "$RUNNER_TEMP/zig/bin" >> "$GITHUB_PATH"
       - run: cargo --locked xtask dist
       - uses: actions/upload-artifact@v4
         with:
@@ -34,8 +39,8 @@ jobs:
       - uses: actions/download-artifact@v4
         with:
           merge-multiple: true
-      - run: sha256sum -- *.tar.gz *.html > SHA256SUMS
-      - run: gh release create "$GITHUB_REF_NAME" --generate-notes ./*.tar.gz ./*.html SHA256SUMS
+      - run: sha256sum -- *.tar.gz *.zip *.html > SHA256SUMS
+      - run: gh release create "$GITHUB_REF_NAME" --generate-notes ./*.tar.gz ./*.zip ./*.html SHA256SUMS
         env:
           GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}

@@ -25,9 +25,10 @@ fn main() {
     compiler.args(["-Cstrip=symbols", "-o"]).arg(&library).arg(SOURCE);
     if variable("TARGET") != variable("HOST") {
         compiler.args(["--target", &variable("TARGET")]);
-        if let Ok(linker) = env::var("RUSTC_LINKER") {
-            compiler.arg(format!("-Clinker={linker}"));
-        }
+    }
+    // A release is linked for an older glibc than the host's, and the shim must load there too.
+    if let Ok(linker) = env::var("RUSTC_LINKER") {
+        compiler.arg(format!("-Clinker={linker}"));
     }
     match compiler.output() {
         Ok(output) if output.status.success() => println!("cargo::rustc-cfg=virtual_clock"),

@@ -3,9 +3,13 @@
 use std::env::consts::{ARCH, EXE_SUFFIX, OS};
 use std::path::{Path, PathBuf};
 
+use anyhow::Context;
 use xshell::{Shell, cmd};
 
 use crate::{web, workspace};
+
+/// The oldest glibc on which the Linux binary runs. It is the oldest that Rust supports.
+const GLIBC: &str = "2.17";
 
 /// Each shell and the file name that it expects.
 const COMPLETIONS: [(&str, &str); 4] =
@@ -17,16 +21,21 @@ pub fn install(shell: &Shell) -> anyhow::Result<()> {
     Ok(cmd!(shell, "cargo install --locked --path cli").run()?)
 }
 
-/// Writes `locklab-VERSION-ARCH-OS` and `locklab-VERSION-site` to `target/dist`, as directories and `.tar.gz` files,
+/// Writes `locklab-VERSION-ARCH-OS` and `locklab-VERSION-site` to `target/dist`, as directories and archives,
 /// and the page as `locklab-VERSION.html`.
 pub fn build(shell: &Shell) -> anyhow::Result<()> {
+    if cfg!(target_os = "linux") {
+        cmd!(shell, "cargo zigbuild --help").ignore_stderr().read().context(
+            "a Linux release needs cargo-zigbuild and Zig\nhint: `pip install cargo-zigbuild` installs both",
+        )?;
+    }
     web::build(shell)?;
-    cmd!(shell, "cargo build --release --locked --package locklab").run()?;
+    let binary = build_binary(shell)?;
     let output = workspace::target()?.join("dist");
     shell.remove_path(&output)?;
     let version = env!("CARGO_PKG_VERSION");
     let (program, site) = (format!("locklab-{version}-{ARCH}-{OS}"), format!("locklab-{version}-site"));
-    copy_program(shell, &shell.create_dir(output.join(&program))?)?;
+    copy_program(shell, &binary, &shell.create_dir(output.join(&program))?)?;
     let site_directory = shell.create_dir(output.join(&site))?;
     let is_published = |file: &&PathBuf| file.extension().is_some() && !web::is_compressed_copy(file);
     for file in shell.read_dir("web/dist")?.iter().filter(is_published) {
@@ -35,22 +44,47 @@ pub fn build(shell: &Shell) -> anyhow::Result<()> {
     shell.copy_file(site_directory.join(web::SINGLE_FILE), output.join(format!("locklab-{version}.html")))?;
     let third_party = third_party_licenses(shell)?;
     for name in [program, site] {
-        let (directory, archive) = (output.join(&name), output.join(format!("{name}.tar.gz")));
+        let directory = output.join(&name);
         shell.copy_file("LICENSE-APACHE", &directory)?;
         shell.copy_file("LICENSE-MIT", &directory)?;
         shell.write_file(directory.join("LICENSE-THIRD-PARTY"), &third_party)?;
-        // GNU tar would take the drive letter of an absolute Windows path for a host name.
-        let _directory = shell.push_dir(&output);
-        cmd!(shell, "tar -czf {name}.tar.gz {name}").quiet().run()?;
-        println!("Built {}", archive.display());
+        println!("Built {}", pack(shell, &output, &name)?.display());
     }
     Ok(())
 }
 
-fn copy_program(shell: &Shell, directory: &Path) -> anyhow::Result<()> {
-    let binary = workspace::target()?.join(format!("release/locklab{EXE_SUFFIX}"));
-    for file in [&binary, Path::new("README.md"), Path::new("README.zh.md"), Path::new("CHANGELOG.md")] {
+/// Builds a binary that runs on other machines, and returns its path.
+fn build_binary(shell: &Shell) -> anyhow::Result<PathBuf> {
+    let options = ["--release", "--locked", "--package", "locklab"];
+    if cfg!(target_os = "linux") {
+        let target = format!("{ARCH}-unknown-linux-gnu");
+        cmd!(shell, "cargo zigbuild {options...} --target {target}.{GLIBC}").run()?;
+        return Ok(workspace::target()?.join(target).join("release/locklab"));
+    }
+    cmd!(shell, "cargo build {options...}").run()?;
+    Ok(workspace::target()?.join(format!("release/locklab{EXE_SUFFIX}")))
+}
+
+/// Packs the directory `name` in the platform's usual format, and returns the archive.
+fn pack(shell: &Shell, parent: &Path, name: &str) -> anyhow::Result<PathBuf> {
+    // The tar of Windows writes zip files. Git's GNU tar does not, and may come first on the PATH.
+    let (tar, archive) = if cfg!(windows) {
+        (Path::new(&shell.var("SystemRoot")?).join("System32/tar.exe"), format!("{name}.zip"))
+    } else {
+        (PathBuf::from("tar"), format!("{name}.tar.gz"))
+    };
+    let _directory = shell.push_dir(parent);
+    cmd!(shell, "{tar} --auto-compress -cf {archive} {name}").quiet().run()?;
+    Ok(parent.join(archive))
+}
+
+fn copy_program(shell: &Shell, binary: &Path, directory: &Path) -> anyhow::Result<()> {
+    for file in [binary, Path::new("README.md"), Path::new("README.zh.md"), Path::new("CHANGELOG.md")] {
         shell.copy_file(file, directory)?;
+    }
+    // The README's commands and links name these files.
+    for file in cmd!(shell, "git ls-files docs scenarios/expiry/gc-pause.toml").read()?.lines() {
+        shell.write_file(directory.join(file), shell.read_binary_file(file)?)?;
     }
     for (kind, file) in COMPLETIONS {
         let script = cmd!(shell, "{binary} completions {kind}").read()?;
