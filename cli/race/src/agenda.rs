@@ -40,7 +40,8 @@ pub(crate) enum Rank {
     Branch,
     /// Any other pause.
     Other,
-    /// A pause that lasts until the blocked request stops waiting. These are slow, so they run last.
+    /// A pause that lasts until the blocked request stops waiting. These are slow, so they follow the other single
+    /// pauses.
     LongPause,
 }
 

@@ -11,6 +11,7 @@ use crate::conditions::Conditions;
 use crate::doubts::{crash, doubtful_retry};
 use crate::obstacle::serial_obstacle;
 use crate::plan::Kind;
+use crate::preemptions::with_held_reply;
 use crate::requirement::Requirement;
 use crate::search::RaceSearch;
 use crate::trial::{Trial, TrialOutcome};
@@ -89,11 +90,13 @@ impl ScheduleCoverage {
             let inconclusive = search.trials.iter().find(|trial| !trial.outcome.is_conclusive());
             return inconclusive.map(|trial| search.describe(trial)).or(retry);
         }
+        let describe = |trial: &Trial| {
+            tr!("trial {id}: {outcome}", id = trial.plan.id().to_string(), outcome = search.describe(trial))
+        };
         let affects_verdict = |trial: &&Trial| trial.plan.kind != Kind::Expiry || conditions.denies_expiry;
         let has_open_failure = |trial: &&Trial| trial.outcome.is_unexplained() || search.is_unreported_failure(trial);
         if let Some(trial) = search.trials.iter().filter(affects_verdict).find(has_open_failure) {
-            let id = trial.plan.id().to_string();
-            return Some(tr!("trial {id}: {outcome}", id, outcome = search.describe(trial)));
+            return Some(describe(trial));
         }
         if retry.is_some() {
             return retry;
@@ -112,7 +115,7 @@ impl ScheduleCoverage {
         }
         let count = self.untested.len() as u64;
         match self.untested.as_slice() {
-            [] => None,
+            [] => search.trials.iter().find(|trial| is_lost_to_a_timeout(search, trial)).map(describe),
             _ if self.tested_writes < self.writes => Some(tr!(
                 "only {tested} of {count} conflicting writes and commits were tested",
                 tested = self.tested_writes,
@@ -135,6 +138,15 @@ impl ScheduleCoverage {
             [writes].into_iter().chain((locks > 0).then(|| tr!("{locks} lock" | "{locks} locks", locks))),
         )
     }
+}
+
+/// Returns whether a client timed out in a schedule of several pauses, and holding a reply instead did not help. No
+/// other trial stands in for it: it may be the only one that gets both requests past a guard.
+fn is_lost_to_a_timeout(search: &RaceSearch, trial: &Trial) -> bool {
+    let instead = with_held_reply(search.baseline, trial).filter(|_| trial.calls_for_held_reply());
+    trial.plan.preemptions.len() > 1
+        && trial.outcome.has_timed_out()
+        && !instead.and_then(|plan| search.result(&plan)).is_some_and(|other| other.outcome.is_conclusive())
 }
 
 pub(crate) fn tallies(search: &RaceSearch) -> Vec<Tally> {

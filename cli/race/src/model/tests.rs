@@ -177,3 +177,11 @@ fn no_budget_passes_a_race_behind_a_guard() {
     let verdicts: Vec<RaceVerdict> = verdicts.collect();
     assert!(!verdicts.contains(&RaceVerdict::NoRaceFound) && verdicts.contains(&RaceVerdict::Race), "{verdicts:?}");
 }
+
+#[test]
+fn a_client_that_gives_up_only_under_two_pauses_does_not_hide_a_race_behind_a_guard() {
+    let mut lab = lab("get g; unless; put g; unless; get x; unless; add x");
+    lab.interference = Box::new(|plan, _| (plan.preemptions.len() > 1).then_some(TrialOutcome::GaveUp));
+    let headline = search(&mut lab).headline();
+    assert!(headline.english().starts_with("No result: trial pause:"), "{headline:?}");
+}
