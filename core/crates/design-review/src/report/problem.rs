@@ -103,6 +103,7 @@ fn own_faults(review: &Review) -> Option<Text> {
                 .is_some_and(|it| it.result.runs > 0 && it.harms.is_empty() && !it.result.is_open())
         });
     let pause = Expected(&current.system.scenario).pause();
+    let faults = &current.system.scenario.faults;
     let work = current.runnable()?.longest_hold;
     match pause.and_then(|pause| Some((pause, safe_pause(current)?))) {
         Some((pause, margin)) if pause > margin => Some(tr!(
@@ -117,6 +118,8 @@ fn own_faults(review: &Review) -> Option<Text> {
             pause,
             margin
         )),
+        // Several faults can use up the lease together.
+        Some(_) if faults.iter().filter(|fault| !fault.kind.is_crash()).count() > 1 => None,
         Some((pause, margin)) => {
             Some(tr!("Your pauses of {pause} fit in the lease, which survives up to {margin}.", pause, margin))
         }
