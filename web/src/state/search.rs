@@ -44,7 +44,10 @@ impl State {
         };
         let is_damaged = matches!(shown.report.run_verdict, RunVerdict::DataCorrupted | RunVerdict::HalfDone);
         !is_damaged
-            && found.counterexamples().next().is_some_and(|(worst, _)| !shown.report.verdict(worst).is_violated())
+            && found
+                .counterexamples()
+                .next()
+                .is_some_and(|(worst, _)| shown.report.violated().all(|known| worst.rank() < known.rank()))
     }
 
     pub(super) fn apply_search_action(mut self, action: SearchAction) -> State {
