@@ -157,7 +157,8 @@ impl State {
     }
 
     fn edit_design(mut self, edit: FormEdit) -> State {
-        if matches!(edit, FormEdit::Task(_)) {
+        // These replace numbers that the form does not show.
+        if matches!(edit, FormEdit::Task(_) | FormEdit::Answer("resource.kind", _)) {
             self.shelve_work();
         }
         let EditedWork { work, adaptations } = match edit.apply(&self.design_work()) {

@@ -119,7 +119,10 @@ fn choose_lock(work: &Work, name: &str) -> Result<EditedWork, Error> {
         scenario.lock.ttl = *lease;
     }
     // A starter's TTL says nothing about the timeout of a library's watchdog, which few users change.
-    if lock.parameter(LockSpec::EXPLICIT_LEASE).is_ok() && scenario.lock.ttl == Task::default().design().lock.ttl {
+    let starter = Task::default().design();
+    if lock.parameter(LockSpec::EXPLICIT_LEASE).is_ok()
+        && (&scenario.title, scenario.lock.ttl) == (&starter.title, starter.lock.ttl)
+    {
         scenario.lock.ttl = lock.defaults.ttl;
     }
     let adaptations = scenario.change_lock(lock, LockSetup::AsStated);
