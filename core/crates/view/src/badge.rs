@@ -7,7 +7,7 @@ use locklab_i18n::{Text, tr};
 
 use crate::{Exchange, ExchangeTarget, LaneId, LaneOwner, Point, Scene};
 
-/// Damage or a rescue, such as "2 sold of 1" or "write rejected".
+/// Damage or a rescue, such as "2 sold of 1" or "write refused".
 #[derive(Clone, Debug)]
 pub(crate) struct Badge {
     pub at: Point,

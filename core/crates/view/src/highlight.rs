@@ -27,7 +27,9 @@ impl Highlight {
             Property::Progress => other == Property::NoDeadlock,
             _ => false,
         };
-        scene.highlights.iter().any(|other| is_worse(other.property))
+        scene.highlights.iter().any(|other| {
+            is_worse(other.property) && (self.property != Property::NoLostUpdate || other.cell == self.cell)
+        })
     }
 
     /// Returns the point at which the highlight starts.
