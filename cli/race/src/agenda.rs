@@ -97,7 +97,7 @@ impl<'a> Agenda<'a> {
     pub fn pending(&self) -> Vec<&Candidate> {
         let mut pending: Vec<&Candidate> = self.pending.iter().collect();
         pending.sort_by_key(|Candidate { plan, rank, .. }| {
-            // Further pauses bring both requests past their guards. The later the first one, the more guards are behind it.
+            // Further pauses bring both requests past their guards. A late first pause has passed more of them.
             let pauses = plan.preemptions.len();
             (pauses, *rank, (pauses > 1).then_some(Reverse(plan.first().index)))
         });
