@@ -56,6 +56,7 @@ impl HistoryBuilder {
             scripts: Vec::new(),
             timing_margin: Span::ZERO,
             epoch: None,
+            adapted_faults: None,
         };
         HistoryBuilder {
             header,

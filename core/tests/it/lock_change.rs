@@ -2,8 +2,8 @@
 
 use locklab_core::api::explore::{ExploreRequest, SearchVerdict};
 use locklab_core::api::{self, RunSpec, ScenarioSource};
-use locklab_core::checker::{Property, RunVerdict};
-use locklab_core::history::Machine;
+use locklab_core::checker::{Property, RunVerdict, check};
+use locklab_core::history::{History, Machine};
 use locklab_core::scenario::{Adaptation, FaultChange, FaultKind, FaultTime, LockSetup, Scenario, Trigger, library};
 use locklab_core::view::ResultMark;
 use locklab_core::{ClientId, FaultClass, NodeId, find_lock};
@@ -21,7 +21,10 @@ fn untested_faults(spec: &RunSpec) -> Vec<u32> {
     let result = api::run(spec).unwrap();
     assert_eq!(result.verdict(), Some(RunVerdict::NoViolations));
     assert_eq!((result.passed(), result.mark()), (Some(false), ResultMark::Unknown));
-    result.checked().unwrap().report.ineffective_faults.iter().map(|untested| untested.fault).collect()
+    let run = result.checked().unwrap();
+    let saved = History::from_jsonl(&run.history.to_jsonl()).unwrap();
+    assert_eq!(check(&saved), run.report, "a saved history has the same verdict");
+    run.report.ineffective_faults.iter().map(|untested| untested.fault).collect()
 }
 
 #[test]

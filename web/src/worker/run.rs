@@ -35,7 +35,8 @@ impl From<FinishedRun> for CheckedRun {
             ignored_settings,
             implied_guard,
             replay_code,
-            ..CheckedRun::adapted(history, adaptations)
+            adaptations,
+            ..CheckedRun::new(history)
         }
     }
 }

@@ -106,6 +106,7 @@ fn header(holds: &[&Hold], ending: Ending) -> Header {
         scripts: Vec::new(),
         timing_margin: EXPIRY_ERROR,
         epoch: None,
+        adapted_faults: None,
     }
 }
 

@@ -16,20 +16,13 @@ pub struct IneffectiveFault {
 impl IneffectiveFault {
     /// Returns the ineffective faults of `history`, in scenario order.
     pub fn find_all(history: &History) -> Vec<IneffectiveFault> {
-        IneffectiveFault::find_renumbered(history, &|fault| fault)
-    }
-
-    /// Like [`IneffectiveFault::find_all`], for a run whose faults have other numbers in the user's file.
-    pub fn find_renumbered(history: &History, number_in_file: &dyn Fn(u32) -> u32) -> Vec<IneffectiveFault> {
-        let faults = history.events.iter().filter_map(|event| match &event.kind {
-            EventKind::IneffectiveFault { fault, at, triggered } => {
-                let fault = number_in_file(*fault);
-                Some(IneffectiveFault { fault, reason: IneffectiveFault::describe(fault, at, *triggered) })
+        let mut reasons = history.header.adapted_faults.as_ref().map(|faults| faults.lost.clone()).unwrap_or_default();
+        for event in &history.events {
+            if let EventKind::IneffectiveFault { fault, at, triggered } = &event.kind {
+                let fault = history.header.fault_number(*fault);
+                reasons.entry(fault).or_insert_with(|| IneffectiveFault::describe(fault, at, *triggered));
             }
-            _ => None,
-        });
-        let mut found: Vec<IneffectiveFault> = faults.collect();
-        found.sort_by_key(|ineffective| ineffective.fault);
-        found
+        }
+        reasons.into_iter().map(|(fault, reason)| IneffectiveFault { fault, reason }).collect()
     }
 }

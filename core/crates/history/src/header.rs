@@ -1,5 +1,7 @@
 //! The header of a history: the participants of the run and the lock's guarantees.
 
+use std::collections::BTreeMap;
+
 use locklab_i18n::{Text, tr};
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -58,6 +60,18 @@ pub struct Header {
     /// [`EPOCH`](crate::time::EPOCH).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub epoch: Option<i64>,
+    /// What a change of lock did to the scenario's faults, if it lost or renumbered any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub adapted_faults: Option<Box<AdaptedFaults>>,
+}
+
+/// How the faults of a run relate to those in the user's file, after a change of lock. Both are numbered from 1.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AdaptedFaults {
+    /// The number in the file of each fault of the run.
+    pub numbers: Vec<u32>,
+    /// The faults of the file that the run does not test as they were meant, each with the reason.
+    pub lost: BTreeMap<u32, Text>,
 }
 
 /// A Lua script that a real program ran.
@@ -100,6 +114,13 @@ impl Header {
             (_, Some(live)) => Some(live.description(1)),
             (environment, None) => Some(tr!("Ran on {servers}.", servers = environment.description())),
         }
+    }
+
+    /// Returns the number that a fault of the run has in the user's file.
+    pub fn fault_number(&self, fault: u32) -> u32 {
+        let in_file =
+            self.adapted_faults.as_ref().and_then(|faults| faults.numbers.get(fault.checked_sub(1)? as usize));
+        in_file.copied().unwrap_or(fault)
     }
 
     /// Iterates over the name and the resource of each cell, in the order of their ids.

@@ -43,7 +43,7 @@ pub use event::{
 };
 pub use fault::{ActiveFault, FaultChange, FaultEvent, Machine, MessageFault, WriteError};
 pub use grant::{GrantEnd, GrantEvent, GrantId};
-pub use header::{ClientInfo, Guarantees, Header, LockInfo, NodeInfo, NodeRole, Script, ServiceKind};
+pub use header::{AdaptedFaults, ClientInfo, Guarantees, Header, LockInfo, NodeInfo, NodeRole, Script, ServiceKind};
 pub use jsonl::{HistoryError, HistoryErrorKind};
 pub use lease::{ActiveLease, ActiveLeases};
 pub use lease_index::{Lease, LeaseIndex, NEVER, Term};

@@ -485,6 +485,7 @@ fn header(
         scripts: Vec::new(),
         timing_margin: Span::ZERO,
         epoch: None,
+        adapted_faults: None,
     }
 }
 

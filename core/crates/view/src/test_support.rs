@@ -47,6 +47,7 @@ live: None,
             scripts: Vec::new(),
             timing_margin: Span::ZERO,
             epoch: None,
+            adapted_faults: None,
         };
         HistoryBuilder { history: History { header, events: Vec::new() }, requests: 0, version: 0 }
     }

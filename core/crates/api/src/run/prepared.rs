@@ -1,11 +1,12 @@
 //! The steps before and after execution, which simulated and live runs share.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use locklab_history::History;
+use locklab_history::{AdaptedFaults, History};
 use locklab_i18n::Text;
 use locklab_locks::LockSpec;
-use locklab_scenario::{ExecutionMode, Scenario};
+use locklab_scenario::{Adaptation, ExecutionMode, Scenario};
 use locklab_servers::redis::Scripting;
 use locklab_simulator::{NotApplicable, Plan};
 
@@ -67,8 +68,10 @@ impl<'a> PreparedRun<'a> {
     }
 
     /// Checks the run's history, compares it with the expectation and creates the replay code.
-    pub fn finish(&self, history: History, timing: Reproducibility) -> RunResult {
-        let mut run = CheckedRun { timing, ..CheckedRun::adapted(history, self.adapted.adaptations.clone()) };
+    pub fn finish(&self, mut history: History, timing: Reproducibility) -> RunResult {
+        let checksum = self.checksum(&history, timing);
+        history.header.adapted_faults = self.adapted_faults().map(Box::new);
+        let mut run = CheckedRun { timing, adaptations: self.adapted.adaptations.clone(), ..CheckedRun::new(history) };
         // Rerun without each fault and setting, to tell which of them each root cause needs.
         counterfactual::add_triggers(&mut run, self.scenario(), &self.plan, &self.choices);
 
@@ -84,7 +87,7 @@ impl<'a> PreparedRun<'a> {
         }
         run.implied_guard = self.loaded.scenario.implied_guard(self.lock).map(str::to_owned);
         run.expectation = check_expectation(self.loaded.expectation(self.lock), &run);
-        run.replay_code = Some(self.replay_code(self.checksum(&run)));
+        run.replay_code = Some(self.replay_code(checksum));
         self.loaded.result(self.lock, RunStatus::Checked(Box::new(run)))
     }
 
@@ -104,11 +107,23 @@ impl<'a> PreparedRun<'a> {
         self.loaded.result(self.lock, RunStatus::NotApplicable { reason, expected_to_run: false })
     }
 
+    /// Returns the faults that the change of lock lost or renumbered, if any. A lost fault prevents a pass.
+    fn adapted_faults(&self) -> Option<AdaptedFaults> {
+        let AdaptedScenario { scenario, adaptations } = &self.adapted;
+        let in_run = 1..=scenario.faults.len() as u32;
+        let numbers: Vec<u32> = in_run.clone().map(|fault| Adaptation::original_fault(adaptations, fault)).collect();
+        // The last reason is kept. That a fault was dropped says more than that it misses the data.
+        let lost = adaptations.iter().flat_map(Adaptation::untested_faults);
+        let lost: BTreeMap<u32, Text> = lost.map(|lost| (lost.fault, lost.reason)).collect();
+        let is_unchanged = lost.is_empty() && numbers.iter().copied().eq(in_run);
+        (!is_unchanged).then_some(AdaptedFaults { numbers, lost })
+    }
+
     /// Returns the checksum for the run's replay code. A wall-clock history never repeats, so it gets the checksum of
     /// the equivalent simulation, or a constant if the run cannot be simulated.
-    fn checksum(&self, run: &CheckedRun) -> Checksum {
-        match run.timing {
-            Reproducibility::Deterministic => history_checksum(&run.history),
+    fn checksum(&self, history: &History, timing: Reproducibility) -> Checksum {
+        match timing {
+            Reproducibility::Deterministic => history_checksum(history),
             Reproducibility::WallClock => self
                 .simulate(locklab_simulator::MAX_STEPS)
                 .map_or_else(|_| Checksum::new(""), |history| history_checksum(&history)),

@@ -1,6 +1,6 @@
 //! The result of a run.
 
-use locklab_checker::{Doubt, Ending, IneffectiveFault, Report, RunVerdict};
+use locklab_checker::{Doubt, Ending, Report, RunVerdict};
 use locklab_explain::{Explanation, explain};
 use locklab_history::{EndReason, EventKind, History};
 use locklab_i18n::{Text, tr};
@@ -160,14 +160,7 @@ pub struct CheckedRun {
 impl CheckedRun {
     /// Checks and explains a history without reference to a scenario.
     pub fn new(history: History) -> CheckedRun {
-        CheckedRun::adapted(history, Vec::new())
-    }
-
-    /// Like [`CheckedRun::new`], for a scenario that was adapted to its lock. A fault that was lost on the way counts
-    /// as one without effect, so the run cannot pass.
-    pub fn adapted(history: History, adaptations: Vec<Adaptation>) -> CheckedRun {
-        let mut report = locklab_checker::check(&history);
-        report.ineffective_faults = untested_faults(&history, &adaptations);
+        let report = locklab_checker::check(&history);
         CheckedRun {
             explanation: explain(&history, &report),
             fix: LazyFix::default(),
@@ -181,7 +174,7 @@ impl CheckedRun {
             long_delivery: None,
             implied_guard: None,
             ignored_settings: Vec::new(),
-            adaptations,
+            adaptations: Vec::new(),
         }
     }
 
@@ -220,17 +213,6 @@ impl CheckedRun {
     pub fn replay_command(&self, flags: &str) -> Option<String> {
         self.replay_code.as_ref().map(|code| format!("locklab replay {code}{flags}"))
     }
-}
-
-/// Returns the faults that were lost or had no effect, by their numbers in the user's file.
-fn untested_faults(history: &History, adaptations: &[Adaptation]) -> Vec<IneffectiveFault> {
-    let mut faults =
-        IneffectiveFault::find_renumbered(history, &|fault| Adaptation::original_fault(adaptations, fault));
-    // Only the first reason is kept. That a fault was dropped says more than that it misses the data.
-    faults.extend(adaptations.iter().rev().flat_map(Adaptation::untested_faults));
-    faults.sort_by_key(|ineffective| ineffective.fault);
-    faults.dedup_by_key(|ineffective| ineffective.fault);
-    faults
 }
 
 /// The result of comparing a run with the scenario's `[expect]` table.

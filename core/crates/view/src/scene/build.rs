@@ -75,8 +75,9 @@ impl Builder<'_> {
             EventKind::Grant { lock, event } => self.on_grant_event(point, *lock, event),
             EventKind::Fault(fault) => self.on_fault(point, fault),
             EventKind::IneffectiveFault { fault, at, triggered } => {
-                let label = tr!("fault {fault}: no effect", fault = *fault);
-                let description = IneffectiveFault::describe(*fault, at, *triggered);
+                let fault = self.header.fault_number(*fault);
+                let label = tr!("fault {fault}: no effect", fault);
+                let description = IneffectiveFault::describe(fault, at, *triggered);
                 self.add_mark(
                     LaneOwner::Faults,
                     point,
