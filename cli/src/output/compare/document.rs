@@ -111,7 +111,7 @@ impl<'a> FinishedComparison<'a> {
             return TextTone::Error.text(warning);
         }
         let columns = self.report.rows.iter().zip(self.headings());
-        let tested: Vec<_> = columns.filter(|(row, _)| decided_cells(row) > 0).collect();
+        let tested: Vec<_> = columns.filter(|(row, _)| row.decided_cells() > 0).collect();
         let Some(fewest) = tested.iter().map(|(row, _)| row.failures()).min() else {
             return TextTone::Warning.text(tr!("Nothing was tested: no fault gave a verdict for any lock"));
         };
@@ -121,7 +121,7 @@ impl<'a> FinishedComparison<'a> {
             } else {
                 row.mechanism.clone()
             };
-            tr!("{name} ({fewest} of {tested})", name, fewest = fewest as u64, tested = decided_cells(row) as u64)
+            tr!("{name} ({fewest} of {tested})", name, fewest = fewest as u64, tested = row.decided_cells() as u64)
         });
         let best: Vec<Text> = best.collect();
         let is_tie = best.len() == tested.len();
@@ -183,7 +183,7 @@ impl<'a> FinishedComparison<'a> {
         if self.report.faults.len() > 1 {
             table.row(
                 tr!("faults not tolerated"),
-                rows.iter().map(|row| match decided_cells(row) {
+                rows.iter().map(|row| match row.decided_cells() {
                     0 => Inline::from("-"),
                     _ if row.cells.iter().any(|cell| cell.result.verdict == CellVerdict::Unknown) => {
                         TextTone::Warning.text(format!("≥ {}", row.failures()))
@@ -203,11 +203,6 @@ impl<'a> FinishedComparison<'a> {
         }
         table
     }
-}
-
-/// Returns the number of cells with a definite verdict: safe, or one of the failures.
-fn decided_cells(row: &CompareRow) -> usize {
-    row.failures() + row.cells.iter().filter(|cell| cell.result.verdict == CellVerdict::Safe).count()
 }
 
 /// Returns the values for the rows of [`messages::overhead_labels`].

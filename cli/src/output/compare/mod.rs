@@ -13,7 +13,7 @@ use super::destination::Destination;
 use super::format::Format;
 use crate::error::{CliError, Exit};
 
-/// Writes the report. The exit status indicates whether the comparison finished, regardless of its verdicts.
+/// Writes the report. The exit status indicates whether the comparison finished and has any verdict, good or bad.
 pub fn write(
     request: &CompareRequest,
     report: &CompareReport,
@@ -30,5 +30,6 @@ pub fn write(
             _ => destination.render(&comparison.text(destination.extent, language)?),
         })?;
     }
-    Ok(Exit::success_if(report.stopped.is_none()))
+    let has_verdict = report.rows.iter().any(|row| row.decided_cells() > 0);
+    Ok(Exit::success_if(report.stopped.is_none() && has_verdict))
 }

@@ -80,6 +80,12 @@ fn details_show_the_threshold_of_each_unsafe_cell() {
 }
 
 #[test]
+fn a_comparison_that_tested_nothing_fails() {
+    let output = locklab(&["compare", "redlock+script", "--only", "pause"]);
+    assert_eq!(output.code, Some(1), "{}", output.stdout);
+}
+
+#[test]
 fn unknown_names_get_suggestions() {
     for (option, wrong, suggestion) in [
         ("--lock", "tokn-lua", "token-lua"),

@@ -168,6 +168,11 @@ impl CompareRow {
     pub fn failures(&self) -> usize {
         self.cells.iter().filter(|cell| cell.result.verdict.is_failure()).count()
     }
+
+    /// Returns the number of failure modes under which the mechanism is known to fail or to be safe.
+    pub fn decided_cells(&self) -> usize {
+        self.failures() + self.cells.iter().filter(|cell| cell.result.verdict == CellVerdict::Safe).count()
+    }
 }
 
 /// The result for one mechanism and one failure mode.
