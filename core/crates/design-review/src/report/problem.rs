@@ -102,7 +102,8 @@ fn own_faults(review: &Review) -> Option<Text> {
                 .finding(condition)
                 .is_some_and(|it| it.result.runs > 0 && it.harms.is_empty() && !it.result.is_open())
         });
-    let pause = Expected(&current.system.scenario).pause();
+    let expected = Expected(&current.system.scenario);
+    let (pause, total) = (expected.pause(), expected.total_pause());
     let faults = &current.system.scenario.faults;
     let work = current.runnable()?.longest_hold;
     match pause.and_then(|pause| Some((pause, safe_pause(current)?))) {
@@ -110,6 +111,12 @@ fn own_faults(review: &Review) -> Option<Text> {
             "With {work} of work, your lease survives pauses of up to {margin}, but yours last {pause}.",
             work,
             pause,
+            margin
+        )),
+        Some((_, margin)) if total > margin => Some(tr!(
+            "With {work} of work, your lease survives pauses of up to {margin}, but yours add up to {total}.",
+            work,
+            total,
             margin
         )),
         Some((pause, margin)) if are_safe => Some(tr!(
