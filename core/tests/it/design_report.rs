@@ -53,9 +53,24 @@ fn a_short_pause_is_not_called_safe_if_the_files_faults_do_harm() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn pauses_that_outlast_the_lease_together_are_not_called_safe() {
+    let faults = "fault=[{pause='A',at='A.acquired',for='5s'},{pause='A',at='A.before-write',for='5s'}]";
+    let report = screen(&format!("B.starts=30s ; {faults}"), FailureMode::CommandDelete);
+    assert_says_in_order(&report, &["up to 8 s, but yours add up to 10 s"]);
+}
+
+#[test]
 fn a_design_that_stays_has_its_assumptions() {
     let report = screen("lock.kind=advisory-lock ; stored_in=postgresql", FailureMode::CrashHolding);
     assert_says_in_order(&report, &["stay with", "a failover of the database", "the connection that holds the lock"]);
+}
+
+#[test]
+fn a_lock_whose_unlock_commits_is_not_told_to_commit_earlier() {
+    let steps = "['begin', 'lock', 'read', '1s', 'write', 'unlock', '1s', 'commit']";
+    let settings = format!("lock.kind=advisory-xact ; stored_in=postgresql ; A.steps={steps} ; B.steps={steps}");
+    assert_says_in_order(&screen(&settings, FailureMode::CrashHolding), &["stay with"]);
 }
 
 #[test]

@@ -198,6 +198,14 @@ impl System {
     fn apply(&mut self, change: &DesignChange, old: &Scenario) {
         let has_lock = !self.lock.is_no_op();
         match change {
+            // The unlock is itself a commit, so only an update after it needs the later one.
+            DesignChange::MoveInside(MisplacedStep::Commit) if self.lock.is_transaction_scoped() => {
+                self.edit_writers(&|client| {
+                    if program::updates_after_unlock(client) {
+                        program::move_inside(client, MisplacedStep::Commit, old);
+                    }
+                })
+            }
             DesignChange::MoveInside(step) if has_lock => {
                 self.edit_writers(&|it| _ = program::move_inside(it, *step, old))
             }

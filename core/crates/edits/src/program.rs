@@ -63,6 +63,12 @@ pub(super) fn move_inside(client: &mut ClientSettings, misplaced: MisplacedStep,
     Some(())
 }
 
+/// Returns whether the client updates any data after its last unlock.
+pub(super) fn updates_after_unlock(client: &ClientSettings) -> bool {
+    let mut last_steps = client.steps.iter().rev().take_while(|step| !is_unlock(step));
+    last_steps.any(|step| step.is_effect() && step.cell(client.cell).is_some())
+}
+
 /// Keeps a lock that is released and taken again between a read and its write. Returns `None` if there is none.
 fn join_sections(client: &mut ClientSettings) -> Option<()> {
     let steps = &client.steps;
