@@ -167,15 +167,13 @@ fn explain_unserialized<'a>(
     {
         let claim = Statement::new(
             tr!(
-                "{other} had already made {effect} at {at}, and nothing recognized {name}'s request as the same operation.",
-                other,
+                "{effect} had already been made at {at}, and nothing recognized {name}'s request as the same operation.",
                 effect = effect_name(trace.header, id),
                 at,
                 name
             ),
             tr!(
-                "{other} had already made {effect}, and nothing recognized {name}'s request as a repeat.",
-                other,
+                "{effect} had already been made, and nothing recognized {name}'s request as a repeat.",
                 effect = effect_name(trace.header, id),
                 name
             ),
