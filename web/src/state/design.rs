@@ -9,7 +9,7 @@ use locklab_core::scenario::Adaptation;
 use super::form::EditedWork;
 use super::source::PASTED_SCENARIO_NAME;
 use super::view::{MAX_LINKED_BYTES, escape, unescape};
-use super::work::{drop_changed_numbers, drop_stale_prose};
+use super::work::{LOCK_KEY, drop_changed_numbers, drop_stale_prose};
 use super::{Action, FormEdit, JobStatus, State, Task, View, Work};
 use crate::worker::{DesignPage, DiagnosisPage, JobProgress, JobRequest, WorkerMessage};
 
@@ -158,13 +158,16 @@ impl State {
 
     fn edit_design(mut self, edit: FormEdit) -> State {
         // These replace numbers that the form does not show.
-        if matches!(edit, FormEdit::Task(_) | FormEdit::Answer("resource.kind", _)) {
-            self.shelve_work();
-        }
-        let EditedWork { work, adaptations } = match edit.apply(&self.design_work()) {
+        let replaces_numbers = matches!(edit, FormEdit::Task(_) | FormEdit::Answer("resource.kind", _));
+        let is_lock_choice = matches!(edit, FormEdit::Answer(LOCK_KEY, _));
+        let old = self.design_work();
+        let EditedWork { work, adaptations } = match edit.apply(&old) {
             Ok(edited) => edited,
             Err(error) => return State { error: Some(error), ..self },
         };
+        if replaces_numbers || (is_lock_choice && old.has_other_servers(&work)) {
+            self.shelve_work();
+        }
         let state = self.with_work(work);
         let design = DesignState { adaptations, ..state.current_or_new_design() };
         State { design: Some(design), ..state }

@@ -3,7 +3,7 @@
 //! Lessons, levels and links show runs of their own. A change to such a run with a menu or a slider is an *experiment*,
 //! which leaves a [design](Work::is_design) alone. A design that is replaced all the same goes on the shelf.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use locklab_core::api::Error;
 use locklab_core::i18n::Text;
@@ -29,33 +29,31 @@ pub struct Work {
     /// Whether the user has typed it, opened it as a file or used the form, and not only tried out a given scenario.
     #[serde(default = "unknown_work_is_a_design")]
     pub is_design: bool,
-    /// Set if the last changes were all answers to one question, such as the choice of a lock.
+    /// For the key of a question, the text to which another answer applies. An answer can drop servers, faults or
+    /// steps, and taking it back must restore them. This has the last question, and a lock that replaced the servers.
     #[serde(default)]
-    pub before_choice: Option<BeforeChoice>,
-}
-
-/// The text to which another answer to the same question applies. An answer can drop servers, faults or steps, and
-/// taking it back must restore them.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct BeforeChoice {
-    key: String,
-    text: String,
+    pub before_choices: BTreeMap<String, String>,
 }
 
 impl Work {
     /// Creates work that is not a design yet.
     pub(super) fn new(name: &str, text: &str) -> Work {
-        Work { name: name.to_owned(), text: text.to_owned(), is_design: false, before_choice: None }
+        Work { name: name.to_owned(), text: text.to_owned(), is_design: false, before_choices: BTreeMap::new() }
     }
 
     /// Returns the text to which an answer to the question `key` applies.
     pub(super) fn text_for(&self, key: &str) -> &str {
-        self.before_choice.as_ref().filter(|before| before.key == key).map_or(&self.text, |before| &before.text)
+        self.before_choices.get(key).unwrap_or(&self.text)
     }
 
     /// Returns what the work after such an answer must remember.
-    pub(super) fn before(&self, key: &str) -> Option<BeforeChoice> {
-        Some(BeforeChoice { key: key.to_owned(), text: self.text_for(key).to_owned() })
+    pub(super) fn before(&self, key: &str) -> BTreeMap<String, String> {
+        BTreeMap::from([(key.to_owned(), self.text_for(key).to_owned())])
+    }
+
+    /// Returns whether `other` has other servers. Their faults and settings may have gone with them.
+    pub(super) fn has_other_servers(&self, other: &Work) -> bool {
+        self.scenario().is_ok_and(|own| other.scenario().is_ok_and(|other| own.servers != other.servers))
     }
 
     /// Parses the text.
@@ -122,13 +120,18 @@ impl State {
         };
         if let Some(old) = before.shown_work().filter(|_| is_same_scenario) {
             work.is_design |= old.is_design;
-            work.before_choice = match action {
-                Action::SelectLock(_) => old.before(LOCK_KEY),
-                _ => old.before_choice.clone().filter(|_| old.text == work.text),
-            };
+            let is_lock_choice = matches!(action, Action::SelectLock(_));
+            if is_lock_choice {
+                work.before_choices = old.before(LOCK_KEY);
+            } else if old.text == work.text {
+                work.before_choices = old.before_choices.clone();
+            }
             let kept = BTreeSet::from_iter(work.text.lines());
             let is_overwritten = old.text.lines().filter(|line| !kept.contains(line)).count() > MAX_TYPED_LINES;
-            if *action == Action::Reset || (matches!(action, Action::EditText(_)) && is_overwritten) {
+            if *action == Action::Reset
+                || (matches!(action, Action::EditText(_)) && is_overwritten)
+                || (is_lock_choice && old.has_other_servers(&work))
+            {
                 self.shelve_work();
             }
         } else if work.is_design || matches!(action, Action::Design(_)) {

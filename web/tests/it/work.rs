@@ -124,6 +124,31 @@ fn the_first_lock_brings_the_first_scenario_back() {
 }
 
 #[test]
+fn the_first_lock_brings_its_servers_back_after_other_answers() {
+    let others = |state: State| state.apply(answer("ttl", "12s")).apply(answer("work", "3s"));
+    let own = open("design").apply(answer("servers.redis", "sentinel"));
+    let back = others(own.apply(answer("lock.kind", "redlock"))).apply(answer("lock.kind", "token-lua"));
+    assert_eq!(back.design_work().scenario(), others(own).design_work().scenario());
+}
+
+#[test]
+fn the_first_lock_does_not_undo_a_later_answer() {
+    let own = redisson_on_sentinel().apply(answer("has_lease", "true")).apply(answer("lease", "40s"));
+    let edited = own.apply(answer("lock.kind", "token-lua")).apply(answer("ttl", "12s"));
+    let ttl = edited.apply(answer("lock.kind", "watchdog")).design_work().scenario().unwrap().lock.ttl;
+    assert_eq!(ttl.to_string(), "12s");
+}
+
+#[test]
+fn a_design_whose_servers_a_lock_replaces_goes_on_the_shelf() {
+    let own = redisson_on_sentinel();
+    let in_menu = go(own.clone(), "timeline").apply(Action::SelectLock("redlock".into()));
+    for moved in [own.apply(answer("lock.kind", "redlock")), in_menu] {
+        assert_eq!(moved.shelf.designs(), [own.design_work()]);
+    }
+}
+
+#[test]
 fn an_answer_or_a_task_can_be_taken_back() {
     let task = |name| Action::Design(DesignAction::Edit(FormEdit::Task(Task::named(name).unwrap())));
     let own = open("design").apply(task("token-refresh")).apply(answer("work", "1s"));

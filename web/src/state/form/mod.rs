@@ -47,6 +47,25 @@ pub(super) struct EditedWork {
 impl FormEdit {
     /// Fails if the scenario is invalid before or after the edit.
     pub(super) fn apply(self, work: &Work) -> Result<EditedWork, Error> {
+        let mut edited = self.clone().answer(work)?;
+        if let Some(text) = self.with_first_lock(work, &edited.work) {
+            edited.work.before_choices.entry(LOCK_KEY.to_owned()).or_insert(text);
+        }
+        Ok(edited)
+    }
+
+    /// Makes the edit also in the text from before a lock replaced the servers, so that they can still come back.
+    /// Returns `None` unless choosing the lock after the edit would give the same design.
+    fn with_first_lock(self, work: &Work, edited: &Work) -> Option<String> {
+        let first = validated(work, work.before_choices.get(LOCK_KEY)?.clone()).ok()?;
+        let first = self.change(&first).ok()?.work;
+        let design = edited.scenario().ok()?;
+        let chosen_again = choose_lock(&first, &design.lock.kind).ok()?.work.scenario().ok()?;
+        (first.has_other_servers(edited) && chosen_again == design).then_some(first.text)
+    }
+
+    /// Makes the edit. Another answer to the last question replaces the earlier one.
+    fn answer(self, work: &Work) -> Result<EditedWork, Error> {
         let key = match self {
             FormEdit::Task(_) => "task",
             FormEdit::Answer(key, _) => key,
@@ -56,7 +75,7 @@ impl FormEdit {
         let is_taken_back = base.text != work.text && self.is_given_by(&base.scenario()?);
         let mut edited =
             if is_taken_back { EditedWork { work: base, adaptations: Vec::new() } } else { self.change(&base)? };
-        edited.work.before_choice = work.before(key);
+        edited.work.before_choices = work.before(key);
         Ok(edited)
     }
 
