@@ -11,6 +11,9 @@ use crate::{web, workspace};
 /// The oldest glibc on which the Linux binary runs. It is the oldest that Rust supports.
 const GLIBC: &str = "2.17";
 
+/// The guides, and the files that their commands and links name, as Git pathspecs.
+const DOCUMENTATION: [&str; 5] = [":(glob)*.md", "docs", "examples", "scenarios", "core/examples"];
+
 /// Each shell and the file name that it expects.
 const COMPLETIONS: [(&str, &str); 4] =
     [("bash", "locklab.bash"), ("zsh", "_locklab"), ("fish", "locklab.fish"), ("powershell", "_locklab.ps1")];
@@ -79,12 +82,11 @@ fn pack(shell: &Shell, parent: &Path, name: &str) -> anyhow::Result<PathBuf> {
 }
 
 fn copy_program(shell: &Shell, binary: &Path, directory: &Path) -> anyhow::Result<()> {
-    for file in [binary, Path::new("README.md"), Path::new("README.zh.md"), Path::new("CHANGELOG.md")] {
-        shell.copy_file(file, directory)?;
-    }
-    // The README's commands and links name these files.
-    for file in cmd!(shell, "git ls-files docs scenarios/expiry/gc-pause.toml").read()?.lines() {
-        shell.write_file(directory.join(file), shell.read_binary_file(file)?)?;
+    shell.copy_file(binary, directory)?;
+    for file in cmd!(shell, "git ls-files {DOCUMENTATION...}").read()?.lines() {
+        let copy = directory.join(file);
+        shell.create_dir(copy.parent().context("a copy is in a directory")?)?;
+        shell.copy_file(file, copy)?;
     }
     for (kind, file) in COMPLETIONS {
         let script = cmd!(shell, "{binary} completions {kind}").read()?;
