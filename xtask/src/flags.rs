@@ -69,7 +69,7 @@ xflags::xflags! {
 
         /// Run a benchmark on the ordinary release build.
         cmd bench {
-            /// `search`, `web`, or `docs` to run `search` and update docs/performance.md.
+            /// `search` (with the design review), `web`, or `docs` to run `search` and update docs/performance.md.
             required name: String
             /// Also write the results of `search` to this file as JSON.
             optional --json file: PathBuf

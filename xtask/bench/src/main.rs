@@ -1,10 +1,11 @@
-//! Benchmarks the search against stateright.
+//! Benchmarks the search against stateright, and times the design review.
 //!
 //! Usage: `locklab-bench [--json FILE] [--docs FOLDER]`. `--docs` updates `performance.md` and `zh/performance.md` in
 //! that folder instead of printing the results.
 
 mod case;
 mod counterexamples;
+mod design_reviews;
 mod growth;
 mod machine;
 mod markdown;
@@ -25,21 +26,23 @@ locklab_core::translations!();
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// The results of the search benchmark, as written by `--json`.
+/// The results of the native benchmarks, as written by `--json`.
 #[derive(Clone, Debug, Serialize)]
-pub struct SearchResults {
+pub struct Results {
     version: u32,
     machine: Machine,
+    design_reviews: Vec<design_reviews::Measurement>,
     search: search::Results,
     counterexamples: Vec<counterexamples::Measurement>,
     growth: Vec<growth::Cell>,
 }
 
-impl SearchResults {
-    fn measure() -> anyhow::Result<SearchResults> {
+impl Results {
+    fn measure() -> anyhow::Result<Results> {
         let machine = Machine::detect();
-        Ok(SearchResults {
+        Ok(Results {
             version: 1,
+            design_reviews: design_reviews::measure()?,
             search: search::measure()?,
             counterexamples: counterexamples::measure()?,
             growth: growth::measure()?,
@@ -57,7 +60,7 @@ struct Arguments {
 
 fn main() -> anyhow::Result<()> {
     let Arguments { json, docs } = Arguments::parse()?;
-    let results = SearchResults::measure()?;
+    let results = Results::measure()?;
     match docs {
         Some(docs) => markdown::write(&docs, &results)?,
         None => print!("{}", markdown::text(&results)),
@@ -80,7 +83,7 @@ impl Arguments {
     }
 }
 
-fn save(file: Option<PathBuf>, results: &SearchResults) -> anyhow::Result<()> {
+fn save(file: Option<PathBuf>, results: &Results) -> anyhow::Result<()> {
     let Some(file) = file else { return Ok(()) };
     let text = serde_json::to_string_pretty(results)? + "\n";
     fs::write(&file, text).with_context(|| format!("cannot write {}", file.display()))

@@ -10,7 +10,7 @@ use anyhow::{Context, ensure};
 use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::tr;
 
-use crate::SearchResults;
+use crate::Results;
 use crate::growth::{CLIENTS, Cell, FAULTS, NODES};
 use crate::search::Throughput;
 
@@ -20,18 +20,18 @@ const CLOSE: &str = "<!-- end -->";
 /// The name and content of a generated block.
 type Block = (&'static str, String);
 
-/// Renders the search results in English.
-pub fn text(results: &SearchResults) -> String {
-    let blocks = search_blocks(results, Language::English);
+/// Renders the results in English.
+pub fn text(results: &Results) -> String {
+    let blocks = all_blocks(results, Language::English);
     blocks.into_iter().map(|(_, block)| block).collect::<Vec<_>>().join("\n")
 }
 
 /// Updates the English and Chinese performance pages under `docs`.
-pub fn write(docs: &Path, search: &SearchResults) -> anyhow::Result<()> {
+pub fn write(docs: &Path, results: &Results) -> anyhow::Result<()> {
     for (page, language) in [("performance.md", Language::English), ("zh/performance.md", Language::Chinese)] {
         let path = docs.join(page);
         let text = fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?;
-        let blocks = search_blocks(search, language);
+        let blocks = all_blocks(results, language);
         let updated = replace_blocks(&text, &blocks).with_context(|| path.display().to_string())?;
         fs::write(&path, updated).with_context(|| format!("cannot write {}", path.display()))?;
     }
@@ -56,10 +56,11 @@ fn replace_blocks(text: &str, blocks: &[Block]) -> anyhow::Result<String> {
     Ok(out + rest)
 }
 
-fn search_blocks(results: &SearchResults, language: Language) -> Vec<Block> {
+fn all_blocks(results: &Results, language: Language) -> Vec<Block> {
     let localize = |text: Text| text.in_language(language).to_owned();
     vec![
         ("machine", format!("{}\n", results.machine)),
+        ("design-reviews", design_reviews(results, &localize)),
         ("search", search_table(results, &localize)),
         ("redlock", redlock_table(results, &localize)),
         ("counterexamples", counterexamples(results, &localize)),
@@ -67,7 +68,19 @@ fn search_blocks(results: &SearchResults, language: Language) -> Vec<Block> {
     ]
 }
 
-fn search_table(results: &SearchResults, localize: &impl Fn(Text) -> String) -> String {
+fn design_reviews(results: &Results, localize: &impl Fn(Text) -> String) -> String {
+    let rows = results.design_reviews.iter().map(|review| {
+        vec![
+            format!("`{}`", review.name),
+            format_count(review.effort.runs as f64),
+            format_count(review.effort.states as f64),
+            format!("{:.1} s", review.seconds),
+        ]
+    });
+    table(&[tr!("design"), tr!("runs"), tr!("states explored"), tr!("complete in")].map(localize), rows)
+}
+
+fn search_table(results: &Results, localize: &impl Fn(Text) -> String) -> String {
     let search = &results.search;
     let rows = [
         (tr!("Locklab, 1 thread"), &search.locklab[0]),
@@ -89,7 +102,7 @@ fn search_table(results: &SearchResults, localize: &impl Fn(Text) -> String) -> 
     format!("{}\n{}\n\n{}", throughput_table(&rows, localize), localize(memory), throughput_table(&larger, localize))
 }
 
-fn redlock_table(results: &SearchResults, localize: &impl Fn(Text) -> String) -> String {
+fn redlock_table(results: &Results, localize: &impl Fn(Text) -> String) -> String {
     let names = [
         tr!("Locklab, 1 thread"),
         tr!("Locklab, 2 threads"),
@@ -115,7 +128,7 @@ fn throughput_table(rows: &[(Text, &Throughput)], localize: &impl Fn(Text) -> St
     table(&headings, rows)
 }
 
-fn counterexamples(results: &SearchResults, localize: &impl Fn(Text) -> String) -> String {
+fn counterexamples(results: &Results, localize: &impl Fn(Text) -> String) -> String {
     let rows = results.counterexamples.iter().map(|case| {
         vec![
             case.name.to_owned(),
@@ -211,7 +224,8 @@ mod tests {
     #[test]
     fn the_pages_have_every_block() {
         let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs");
-        let blocks = ["machine", "search", "redlock", "counterexamples", "growth"].map(|name| (name, String::new()));
+        let names = ["machine", "design-reviews", "search", "redlock", "counterexamples", "growth"];
+        let blocks = names.map(|name| (name, String::new()));
         for page in ["performance.md", "zh/performance.md"] {
             let text = fs::read_to_string(docs.join(page)).expect("the page is there");
             assert!(replace_blocks(&text, &blocks).is_ok(), "{page}");
