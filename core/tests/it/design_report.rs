@@ -54,10 +54,12 @@ fn a_short_pause_is_not_called_safe_if_the_files_faults_do_harm() {
 
 #[test]
 #[ignore = "slow; run by cargo xtask test --all"]
-fn pauses_that_outlast_the_lease_together_are_not_called_safe() {
-    let faults = "fault=[{pause='A',at='A.acquired',for='5s'},{pause='A',at='A.before-write',for='5s'}]";
-    let report = screen(&format!("B.starts=30s ; {faults}"), FailureMode::CommandDelete);
-    assert_says_in_order(&report, &["up to 8 s, but yours add up to 10 s"]);
+fn a_pause_is_not_called_safe_beside_another_fault_that_uses_up_the_lease() {
+    for other in ["{pause='A',at='A.before-write',for='5s'}", "{slow='resource',at='0s',by='3s',for='20s'}"] {
+        let faults = format!("fault=[{{pause='A',at='A.acquired',for='5s'}},{other}]");
+        let report = screen(&format!("B.starts=60s ; {faults}"), FailureMode::CommandDelete);
+        assert_says_in_order(&report, &["one pause of up to 8 s, if nothing else goes wrong"]);
+    }
 }
 
 #[test]

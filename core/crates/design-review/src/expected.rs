@@ -3,8 +3,6 @@
 //! The review discards their triggers, and injects them at every moment into runs of two clients: the holder
 //! ([`FAULTY_CLIENT`]) and a rival ([`HEALTHY_CLIENT`]).
 
-use std::collections::BTreeMap;
-
 use locklab_compare::FailureMode;
 use locklab_compare::sweep::{FAULTY_CLIENT, HEALTHY_CLIENT};
 use locklab_history::time::Span;
@@ -19,21 +17,11 @@ pub(super) struct Expected<'a>(pub &'a Scenario);
 impl Expected<'_> {
     /// Returns the scenario's longest pause of a whole client process. Pauses of only its task are ignored.
     pub fn pause(&self) -> Option<Span> {
-        self.pauses().map(|(_, length)| length).max()
-    }
-
-    /// Returns the most time for which those pauses stop one client.
-    pub fn total_pause(&self) -> Span {
-        let mut totals: BTreeMap<ClientId, Span> = BTreeMap::new();
-        self.pauses().for_each(|(client, length)| *totals.entry(client).or_default() += length);
-        totals.into_values().max().unwrap_or_default()
-    }
-
-    fn pauses(&self) -> impl Iterator<Item = (ClientId, Span)> {
-        self.fault_kinds().filter_map(|kind| match kind {
-            FaultKind::Pause { client, worker_only: false, duration } => Some((*client, (*duration)?)),
+        let pause = |kind: &FaultKind| match kind {
+            FaultKind::Pause { worker_only: false, duration, .. } => *duration,
             _ => None,
-        })
+        };
+        self.fault_kinds().filter_map(pause).max()
     }
 
     /// Returns the largest jump of a clock that `is_wanted` selects.

@@ -102,8 +102,7 @@ fn own_faults(review: &Review) -> Option<Text> {
                 .finding(condition)
                 .is_some_and(|it| it.result.runs > 0 && it.harms.is_empty() && !it.result.is_open())
         });
-    let expected = Expected(&current.system.scenario);
-    let (pause, total) = (expected.pause(), expected.total_pause());
+    let pause = Expected(&current.system.scenario).pause();
     let faults = &current.system.scenario.faults;
     let work = current.runnable()?.longest_hold;
     match pause.and_then(|pause| Some((pause, safe_pause(current)?))) {
@@ -113,10 +112,10 @@ fn own_faults(review: &Review) -> Option<Text> {
             pause,
             margin
         )),
-        Some((_, margin)) if total > margin => Some(tr!(
-            "With {work} of work, your lease survives pauses of up to {margin}, but yours add up to {total}.",
+        // Several faults can use up the lease together, and the tests do not try every order of them.
+        Some((_, margin)) if faults.iter().filter(|fault| !fault.kind.is_crash()).count() > 1 => Some(tr!(
+            "With {work} of work, your lease survives one pause of up to {margin}, if nothing else goes wrong.",
             work,
-            total,
             margin
         )),
         Some((pause, margin)) if are_safe => Some(tr!(
@@ -125,8 +124,6 @@ fn own_faults(review: &Review) -> Option<Text> {
             pause,
             margin
         )),
-        // Several faults can use up the lease together.
-        Some(_) if faults.iter().filter(|fault| !fault.kind.is_crash()).count() > 1 => None,
         Some((pause, margin)) => {
             Some(tr!("Your pauses of {pause} fit in the lease, which survives up to {margin}.", pause, margin))
         }
