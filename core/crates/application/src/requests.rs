@@ -91,8 +91,9 @@ impl Requests {
 
     pub(crate) fn operation(&self, progress: Progress) -> OperationId {
         self.series.first.with_number(match self.series.first {
-            OperationId::Pass { .. } => progress.operations,
-            OperationId::Job { .. } | OperationId::Named { .. } => progress.run,
+            // A new process begins the schedule of a job again. Any other operation comes back only from a queue.
+            OperationId::Job { .. } | OperationId::Named { job: Some(_), .. } => progress.run,
+            OperationId::Pass { .. } | OperationId::Named { job: None, .. } => progress.operations,
         })
     }
 
