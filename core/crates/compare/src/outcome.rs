@@ -6,7 +6,7 @@ use locklab_checker::{Checker, DataOutcome, Harm, Property, Situation, Violation
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
 use locklab_history::{
-    CellId, ClientEvent, Effect, EndReason, Event, EventKind, Header, History, LockEvent, Outcome, Phase,
+    CellId, ClientEvent, Effect, EndReason, Event, EventKind, FaultEvent, Header, History, LockEvent, Outcome, Phase,
 };
 use locklab_i18n::{Text, tr};
 
@@ -256,6 +256,8 @@ impl Classifier {
 
         self.was_requeued |= matches!(event.kind, EventKind::Client { event: ClientEvent::Requeued { .. }, .. });
         match &event.kind {
+            // It can be a thread of the faulty client's process.
+            EventKind::Fault(FaultEvent::Crashed { client: HEALTHY_CLIENT }) => self.waiting_since = None,
             EventKind::Fault(_) if self.is_obstructed() => self.obstructed_until = Some(event.at),
             EventKind::Client { client, event: ClientEvent::Started { .. } } => {
                 self.was_requeued |= header.standby_for(*client).is_some();
