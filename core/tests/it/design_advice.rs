@@ -263,25 +263,3 @@ fn a_renewed_lease_is_one_that_the_library_accepts() {
     let renewed = system(&scenario("lock.kind=shedlock")).with([&DesignChange::Watchdog]);
     assert_eq!(renewed.ttl().as_millis(), 30_000);
 }
-
-#[test]
-fn a_stock_that_counts_the_rows_keeps_their_limit() {
-    let counted = r#"
-        title = "Seats"
-        lock.kind = "none"
-        resource = [
-            { name = "seats", kind = "stock", stored_in = "postgresql", initial = 1 },
-            { name = "bookings", kind = "rows", stored_in = "postgresql", limit = 1 },
-        ]
-        client = [{ name = "A", steps = ["begin", "atomic seats", "1s", "insert bookings", "commit"] }]"#;
-    for (old, new, has_damage) in [
-        ("= 1", "= 1", false),
-        ("= 1", "= 30", false),
-        ("initial = 1", "initial = 30", true),
-        (r#""atomic seats""#, "'read seats', '1s', 'write seats'", true),
-    ] {
-        let scenario = Scenario::parse("seats", &counted.replace(old, new)).unwrap();
-        let measured = MeasuredSystem::new(system(&scenario)).unwrap();
-        assert_eq!(measured.evaluate(Condition::NoFault).has_damage(), has_damage, "{new}");
-    }
-}

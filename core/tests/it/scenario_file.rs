@@ -78,7 +78,7 @@ fn all_errors_are_reported_with_locations() {
            | ^^^
            |
            = hint: did you mean "ttl"?
-           = allowed: kind, definition, key, keys, ttl, retry, backoff, jitter, timeout, wait, token, read_timeout, reconnects, resends, reconnect_delay
+           = allowed: kind, definition, key, keys, sort_keys, ttl, retry, backoff, jitter, timeout, wait, token, read_timeout, reconnects, resends, reconnect_delay
 
         error: invalid duration "3"
           --> wrong.toml:17:8

@@ -8,8 +8,8 @@ use locklab_core::history::choices::{ChoiceKind, Choices};
 use locklab_core::history::{CellId, ClientStep, Machine, Mode, UpdateOptions};
 use locklab_core::locks::{self, LockParameter};
 use locklab_core::scenario::{
-    ClientSettings, Expectation, Fault, FaultKind, LinkSettings, LockSettings, LockSetup, Place, ResourceSettings,
-    Scenario, Section, ServerSettings, Topology, Trigger, YEAR, library,
+    ClientSettings, Expectation, Fault, FaultKind, KeyTemplate, LinkSettings, LockSettings, LockSetup, Place,
+    ResourceSettings, Scenario, Section, ServerSettings, Topology, Trigger, YEAR, library,
 };
 use locklab_core::servers::redis::Version;
 use locklab_core::time::{Span, Time};
@@ -174,7 +174,7 @@ fn change_lock(lock: &mut LockSettings, donor: &LockSettings, random: &mut Rando
         6 => lock.connection.reconnects = Some(random.number() as u16),
         7 => lock.connection.resends = Some(random.number() as u16),
         8 => lock.connection.reconnect_delay = Some(random.span()),
-        9 => random.edit(&mut lock.keys, &donor.keys, |key, random| *key = random.name()),
+        9 => random.edit(&mut lock.keys, &donor.keys, |key, random| *key = KeyTemplate::literal(&random.name())),
         10 => lock.extra.extend(donor.extra.clone()),
         11 => lock.extra.values_mut().for_each(|value| *value = LockParameter::Span(random.span())),
         12 => lock.kind = random.pick(&["mine", "2x"]).into(),

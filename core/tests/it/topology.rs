@@ -92,7 +92,7 @@ fn min_replicas_reacts_to_a_crash_at_once_and_to_a_partition_late() {
 #[test]
 fn locks_with_several_keys_work_on_every_shard() {
     for lock in ["fenced", "wait-replicas", "redisson", "redisson-fair", "redisson-read-write", "redisson-multi"] {
-        for key in ["b", "lock", "order:{a}"] {
+        for key in ["b", "lock", "order:{{a}}"] {
             let text = format!(
                 "title = 'test'\nservers = {{ {CLUSTER} }}\nlock = {{ kind = '{lock}', key = '{key}' }}\n\
                  client = [{{ name = 'A', work = '1s' }}, {{ name = 'B', starts = '500ms', work = '1s' }}]"

@@ -196,7 +196,7 @@ impl Baseline<'_> {
     fn is_data_key(&self, key: &str) -> bool {
         let cell = key.strip_prefix('{').and_then(|rest| rest.split_once("}:")).map_or(key, |(cell, _)| cell);
         let mut in_redis = self.scenario.cells().filter(|(_, resource)| resource.stored_in == ResourceStore::Redis);
-        in_redis.any(|(name, _)| **name == *cell) && !self.scenario.lock.keys.iter().any(|lock| **lock == *key)
+        in_redis.any(|(name, _)| **name == *cell) && !self.scenario.expanded_keys().iter().any(|lock| **lock == *key)
     }
 
     fn written_keys(&self) -> BTreeSet<Arc<str>> {

@@ -1,8 +1,8 @@
 //! The design review: tests the system in a scenario and its alternatives, and finds the best design.
 //!
 //! A design is the scenario with some of the edits in [`locklab_edits`]. Each is tested under the same [`Condition`]s:
-//! no fault, the scenario's own faults, and every failure mode. Each kind of client meets its `rivals` in a `workload`,
-//! first in ordinary runs (`sweep`) and then in the model checker (`model_check`).
+//! no fault, the scenario's own faults, and every failure mode. A `test_case` says who competes, and its `workload`
+//! when: first in ordinary runs (`sweep`) and then in the model checker (`model_check`).
 //!
 //! ```text
 //! scenario -> System -> MeasuredSystem -> a ConditionResult for each Condition -> Rank -> the best
@@ -53,16 +53,15 @@ pub use report::{
 mod review;
 pub use review::{Review, Scope, Stage};
 
-mod rivals;
-
 mod subject;
 pub use subject::MeasuredSystem;
 
-mod supply;
 mod sweep;
 
 mod task;
 pub use task::{Task, TaskResult};
+
+mod test_case;
 
 mod throughput;
 pub use throughput::Throughput;

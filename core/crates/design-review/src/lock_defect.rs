@@ -8,12 +8,11 @@ use locklab_edits::role::{roles, scenario_with};
 use locklab_explain::{CauseClass, RootCause};
 use locklab_history::ClientStep;
 use locklab_history::time::Span;
-use locklab_scenario::{ClientSettings, ResourceSettings, Scenario};
+use locklab_scenario::{ClientSettings, KeyTemplate, LockSettings, ResourceSettings, Scenario};
 
-use super::rivals::{Pairing, Rival};
 use super::subject::MeasuredSystem;
-use super::supply::Scarce;
-use super::workload::{Workload, WorkloadId};
+use super::test_case::{Pairing, Rival, Scarce, TestCase, TestId};
+use super::workload::Workload;
 
 /// The faults that show the common defects: a missing owner check, and a key without an expiry.
 const MODES: [FailureMode; 3] = [FailureMode::Pause, FailureMode::CrashMidCall, FailureMode::CrashHolding];
@@ -37,13 +36,15 @@ impl MeasuredSystem {
         let role = roles(system).into_iter().next()?;
         let mut scenario = scenario_with(system, &[&role, &role]);
         scenario.resources = vec![ResourceSettings::default()];
+        scenario.lock.keys = vec![KeyTemplate::literal(LockSettings::DEFAULT_KEY)];
         for (client, work) in scenario.clients.iter_mut().zip([Span(ttl.0 / 10), Span(ttl.0 / 2)]) {
             let steps = [ClientStep::lock(0), ClientStep::Work(work), ClientStep::unlock(0)];
             *client =
                 ClientSettings { starts: client.starts, ..ClientSettings::new(&client.name, work).with_steps(steps) };
         }
-        let id = WorkloadId { pairing: Pairing { holder: role.id, rival: Rival::Different }, scarce: Scarce::None };
-        Workload::new(system, id, scenario, ttl).ok()
+        let pairing = Pairing { holder: role.id, rival: Rival::Different, has_second_process: false };
+        let case = TestCase { id: TestId { pairing, scarce: Scarce::None }, scenario, third: None, is_mirrored: false };
+        Workload::new(system, case, ttl).ok()
     }
 
     fn defect_in(&self, scenario: &Scenario) -> Option<RootCause> {

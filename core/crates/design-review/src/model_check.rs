@@ -18,10 +18,9 @@ use locklab_simulator::{FaultBudget, FaultClass};
 use super::condition::Condition;
 use super::expected::Expected;
 use super::judgement::{MissedJob, with_severity};
-use super::rivals::{Pairing, Rival};
 use super::subject::MeasuredSystem;
 use super::trial::{Origin, Trial, stagger};
-use super::workload::{Staging, Workload, WorkloadId};
+use super::workload::{Staging, Workload};
 
 /// Each kind of fault that a search injects, with the failure modes that it includes. A counterexample is listed under
 /// the first. A search has no operator, and no fault on several servers at once.
@@ -121,8 +120,8 @@ impl ModelCheck<'_> {
     /// Searches the workloads, which share `states`. What the small ones leave goes to the others.
     pub fn run(&mut self, mut states: usize) -> Checked {
         let Some(options) = self.options() else { return Checked::Confirmed };
-        let workloads = &self.measured.workloads;
-        let distinct = Vec::from_iter(workloads.iter().filter(|workload| !is_mirrored(workload.id, workloads)));
+        // A search picks its own victim, so it needs only one of two workloads that exchange holder and rival.
+        let distinct = Vec::from_iter(self.measured.workloads.iter().filter(|workload| !workload.is_mirrored));
         let mut result = Checked::Confirmed;
         for (others, workload) in distinct.into_iter().enumerate().rev() {
             let (checked, used) = self.search(workload, options, states / (others + 1));
@@ -253,11 +252,4 @@ pub(super) fn violates(harm: Harm, property: Property) -> bool {
 
 fn size(fault: &FaultKind) -> Option<Span> {
     if let FaultKind::ClockJump { by, .. } = fault { Some(Span(by.unsigned_abs())) } else { fault.duration() }
-}
-
-/// A search picks its own victim, so it needs only one of two workloads that exchange holder and rival.
-fn is_mirrored(id: WorkloadId, workloads: &[Workload]) -> bool {
-    let Pairing { holder, rival: Rival::Peer(peer) } = id.pairing else { return false };
-    let mirror = WorkloadId { pairing: Pairing { holder: peer, rival: Rival::Peer(holder) }, ..id };
-    workloads.iter().take_while(|other| other.id != id).any(|earlier| earlier.id == mirror)
 }

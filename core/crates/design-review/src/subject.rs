@@ -11,10 +11,8 @@ use locklab_history::{EventKind, History, Margins, Outcome, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::Scenario;
 
-use super::expected::Expected;
-use super::rivals::pairings;
-use super::supply::supplies;
-use super::workload::{Workload, WorkloadId};
+use super::test_case::test_cases;
+use super::workload::Workload;
 
 /// A system that can run, with what its runs without faults show.
 #[derive(Clone, Debug)]
@@ -66,12 +64,9 @@ impl MeasuredSystem {
         let limit = if watchdog_gives_up { work } else { LONG_WORK.of(fault_unit) };
         let shortened: Vec<Role> = roles.iter().map(|role| role.with_work(|span| span.min(limit))).collect();
         let is_shortened = roles.iter().zip(&shortened).any(|(role, short)| role.client != short.client);
-        let mut workloads = Vec::new();
-        for (pairing, scenario) in pairings(&system, &shortened) {
-            for (scarce, scenario) in supplies(&scenario, &system.lock, Expected(&system.scenario)) {
-                workloads.push(Workload::new(&system, WorkloadId { pairing, scarce }, scenario, fault_unit)?);
-            }
-        }
+        let workloads =
+            test_cases(&system, &shortened).into_iter().map(|case| Workload::new(&system, case, fault_unit));
+        let workloads = workloads.collect::<Result<Vec<Workload>, Text>>()?;
         Ok(MeasuredSystem {
             rejects_without_conflict: roles.iter().any(|role| rejects_without_conflict(&system, role)),
             served: Served::without_faults(&system),

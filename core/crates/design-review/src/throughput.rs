@@ -1,7 +1,5 @@
 //! What a design gets done without faults. This models waiting and round trips, not the capacity of the servers.
 
-use super::supply::with_room;
-
 use locklab_edits::role::{ASSUMED_LATENCY, roles, scenario_with};
 use locklab_edits::{Served, System, work_time};
 use locklab_history::choices::Choices;
@@ -9,6 +7,8 @@ use locklab_history::time::Span;
 use locklab_history::{ClientEvent, ClientStep, EndReason, Event, EventKind, ResourceKind};
 use locklab_scenario::ResourceSettings;
 use serde::Serialize;
+
+use super::test_case::with_room;
 
 /// The number of clients, unless the file has more than the two that any race needs.
 const ASSUMED_CLIENTS: usize = 16;
@@ -41,8 +41,7 @@ impl Throughput {
         let is_assumed = stated <= 2;
         let clients = if is_assumed { ASSUMED_CLIENTS } else { stated };
         let role = roles(system).into_iter().find(|role| role.has_effects())?;
-        let mut scenario =
-            with_room(&scenario_with(system, &vec![&role; clients]), |_, demand| demand.saturating_mul(clients as i64));
+        let mut scenario = with_room(&scenario_with(system, &vec![&role; clients]), clients as i64);
         scenario.clients.iter_mut().for_each(|client| (client.operation, client.redelivery) = (None, None));
         if scenario.network.default.latency == Span::ZERO {
             scenario.network.set_latency(ASSUMED_LATENCY);

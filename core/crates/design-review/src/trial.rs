@@ -14,9 +14,9 @@ use locklab_scenario::{Fault, Scenario, YEAR};
 use locklab_simulator::Plan;
 
 use super::judgement::judge_as_written;
-use super::rivals::Rival;
 use super::subject::MeasuredSystem;
-use super::workload::{Staging, WorkloadId};
+use super::test_case::{Rival, TestId};
+use super::workload::Staging;
 
 /// The step limit of a repeated run.
 const MAX_STEPS: u64 = 20_000;
@@ -38,7 +38,7 @@ pub struct Trial {
 pub(super) enum Origin {
     /// The user's scenario, with or without its faults.
     File,
-    Workload(WorkloadId, Staging),
+    Workload(TestId, Staging),
 }
 
 impl Trial {

@@ -1,4 +1,4 @@
-//! Builds the scenarios into which a design review injects its faults.
+//! Gives a [`TestCase`] the start times and timeouts of the runs into which a design review injects its faults.
 //!
 //! A workload has a holder ([`FAULTY_CLIENT`]), which suffers the faults, and usually a rival ([`HEALTHY_CLIENT`]).
 //!
@@ -12,7 +12,7 @@ use locklab_compare::sweep::{
     RETRY_DELAY, Rejection, RunOutcome, Severity, Variant, run_once, split_vote,
 };
 use locklab_compare::{Cell, FailureMode, Timing};
-use locklab_edits::role::{ASSUMED_LATENCY, free_name};
+use locklab_edits::role::ASSUMED_LATENCY;
 use locklab_edits::{System, effect_steps, is_unlock, work_time};
 use locklab_history::time::{Span, Time};
 use locklab_history::{Access, CellId, ClientStep, EventKind, History, ResourceKind};
@@ -22,8 +22,7 @@ use locklab_scenario::{ClientSettings, DuplicateCost, Scenario, Topology};
 use locklab_simulator::planner::Fraction;
 
 use super::judgement::{MissedJob, judge};
-use super::rivals::{Pairing, Rival, has_one_operation, is_scheduled};
-use super::supply::Scarce;
+use super::test_case::{Rival, TestCase, TestId, has_one_operation};
 
 /// The time by which the rival's read precedes the holder's update or release.
 const HEAD_START: Span = Span::from_millis(1);
@@ -44,7 +43,7 @@ const PROMOTION: Span = Span::from_secs(5);
 const SEARCH_RETRY: Fraction = Fraction::new(1, 2);
 /// The latency, in TTLs, that a search leaves out. It tries every order of events anyway, in a quarter of the states.
 const NEGLIGIBLE_LATENCY: Fraction = Fraction::new(1, 100);
-/// The index of a copy of the rival, which some runs have.
+/// The index of [`TestCase::third`], in the runs that have it.
 const THIRD_CLIENT: usize = 2;
 
 /// The most attempts that a waiting rival makes in one run.
@@ -53,9 +52,12 @@ const MAX_ATTEMPTS: u64 = 300;
 /// A holder and its rival, with the system's servers, lock and resources.
 #[derive(Clone, Debug)]
 pub(super) struct Workload {
-    pub id: WorkloadId,
+    pub id: TestId,
+    /// See [`TestCase::is_mirrored`].
+    pub is_mirrored: bool,
     /// The scenario without faults. [`Workload::staged`] adds start times and timeouts.
     scenario: Scenario,
+    third: Option<ClientSettings>,
     timing: Timing,
     /// Whether the rival tries again where the file's client would give up. It then stands for every later request.
     is_persistent: bool,
@@ -71,13 +73,6 @@ pub(super) struct Workload {
     extra_time: Span,
 }
 
-/// Identifies the same workload in different designs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct WorkloadId {
-    pub pairing: Pairing,
-    pub scarce: Scarce,
-}
-
 /// How a workload is prepared for the faults of a failure mode, or for none.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Staging {
@@ -88,10 +83,13 @@ pub(super) enum Staging {
 }
 
 impl Workload {
-    /// Measures the clients of `scenario`. Fault durations are scaled to `ttl`.
-    pub fn new(system: &System, id: WorkloadId, mut scenario: Scenario, ttl: Span) -> Result<Workload, Text> {
+    /// Measures the clients of a test. Fault durations are scaled to `ttl`.
+    pub fn new(system: &System, case: TestCase, ttl: Span) -> Result<Workload, Text> {
+        let TestCase { id, mut scenario, mut third, is_mirrored } = case;
         // Enough rivals use up any number of attempts, so each client is at its last.
-        scenario.clients.iter_mut().for_each(|client| client.write_attempts = client.write_attempts.and(Some(1)));
+        for client in scenario.clients.iter_mut().chain(&mut third) {
+            client.write_attempts = client.write_attempts.and(Some(1));
+        }
         let holder = &scenario.clients[0];
         let holder_effects = effects_alone(system, &scenario, 0)?;
         let rival_effects = effects_alone(system, &scenario, scenario.clients.len() - 1)?;
@@ -110,6 +108,8 @@ impl Workload {
                 .then_some(ttl);
         let mut workload = Workload {
             id,
+            is_mirrored,
+            third,
             timing: Timing::custom(ttl, work_time(holder)),
             is_persistent: true,
             missed_job: missed_job(system, id.pairing.rival, job),
@@ -228,7 +228,7 @@ impl Workload {
         if mode == Some(FailureMode::ClockClient)
             && scenario.resources.iter().any(|it| it.guard.is_some_and(|guard| guard.uses_clock()))
         {
-            scenario = scenario.with_client_count(THIRD_CLIENT + 1);
+            scenario.clients.extend(self.third.clone());
         }
         let waits = scenario.clients.iter().filter_map(|client| client.wait).filter(|wait| *wait > Span::ZERO);
         // Without a fault, a client must not give up only because it polls less often than the file says.
@@ -268,9 +268,6 @@ impl Workload {
         }
         if let Some(rival) = scenario.clients.get_mut(usize::from(HEALTHY_CLIENT.0)) {
             rival.starts = start + stagger;
-            if self.is_persistent && rival.on_acquire_failure == Reaction::Stop {
-                rival.on_acquire_failure = Reaction::Retry;
-            }
         }
         // Without latency or a fault, no rival could come between two steps that have no work between them.
         if mode.is_none() && scenario.network.default.latency == Span::ZERO {
@@ -280,13 +277,14 @@ impl Workload {
         // rival's key, or it wins a quorum after the holder and the rival have split the nodes between them.
         let is_quorum = matches!(scenario.topology_for(lock), Topology::Independent { nodes: 2.. });
         let starts_together = stagger == Span::ZERO && (is_quorum || mode.is_none());
-        if self.rival().is_some() && (starts_together || mode == Some(FailureMode::DelayRelease)) {
-            let (name, starts) = (free_name(&scenario, [], "third"), start + self.late_stagger());
-            scenario.add_client(ClientSettings {
-                name,
-                starts,
-                ..scenario.clients[usize::from(HEALTHY_CLIENT.0)].clone()
-            });
+        if starts_together || mode == Some(FailureMode::DelayRelease) {
+            let starts = start + self.late_stagger();
+            scenario.clients.extend(self.third.clone().map(|third| ClientSettings { starts, ..third }));
+        }
+        for rival in scenario.clients.iter_mut().skip(usize::from(HEALTHY_CLIENT.0)) {
+            if self.is_persistent && rival.on_acquire_failure == Reaction::Stop {
+                rival.on_acquire_failure = Reaction::Retry;
+            }
         }
         if let (Topology::Independent { nodes }, Span::ZERO) = (scenario.topology_for(lock), stagger) {
             split_vote(&mut scenario, nodes);
@@ -310,6 +308,10 @@ impl CustomWorkload for Workload {
     /// The rival's update must succeed too, unless the data may accept only one or the rival gives up.
     fn goal(&self) -> Goal {
         let Some(rival) = self.rival().filter(|rival| !effect_steps(rival).is_empty()) else { return Goal::Nothing };
+        // A fault that stops the holder's process stops its other threads too.
+        if rival.process.is_some() && rival.process == self.scenario.clients[0].process {
+            return Goal::Nothing;
+        }
         let mut resources = rival.cells().filter_map(|cell| self.scenario.cell(cell)).map(|(_, resource)| resource);
         let accepts_all = resources.all(|resource| {
             let may_give_up =
@@ -396,6 +398,12 @@ fn missed_job(system: &System, rival: Rival, shared_job: Option<CellId>) -> Miss
         (None, Rival::Peer(_)) if !catches_up => MissedJob::HarmWithoutFault,
         _ => MissedJob::Outage,
     }
+}
+
+/// Returns whether a client runs a job on a schedule.
+fn is_scheduled(scenario: &Scenario, job: CellId) -> bool {
+    scenario.cell(job).is_some_and(|(_, resource)| resource.catches_up)
+        || scenario.clients.iter().any(|client| scenario.job_of(client) == Some(job) && client.every > Span::ZERO)
 }
 
 fn keeps_key(scenario: &Scenario, lock: &LockSpec) -> bool {

@@ -11,7 +11,7 @@ use locklab_servers::database::Engine;
 use locklab_simulator::Plan;
 
 use super::lock_repair::{LockRepair, built_in, renewing_variant, shortest_lease};
-use super::{MisplacedStep, System, program, rows, triggers};
+use super::{MisplacedStep, System, keys, program, rows, triggers};
 
 /// An *edit*: one difference from the system in the file.
 #[derive(Clone, Debug)]
@@ -28,9 +28,9 @@ pub enum DesignChange {
     Exclusive,
     /// The critical section is widened to include this step.
     MoveInside(MisplacedStep),
-    /// All clients that update one value take the same lock.
+    /// All requests that update one value take the same lock.
     SameLock,
-    /// All clients take their locks in the order of the scenario's keys.
+    /// All clients take their locks in the order of the scenario's keys, or sort keys that two requests can swap.
     LockOrder,
     /// All transactions update their rows in the order of the scenario's cells.
     RowOrder,
@@ -209,10 +209,11 @@ impl System {
             DesignChange::MoveInside(step) if has_lock => {
                 self.edit_writers(&|it| _ = program::move_inside(it, *step, old))
             }
-            DesignChange::LockOrder if has_lock && program::has_lock_cycle(old) => {
-                self.scenario.clients.iter_mut().for_each(program::order_locks)
+            DesignChange::LockOrder if has_lock => keys::take_in_one_order(&mut self.scenario),
+            DesignChange::SameLock if has_lock => {
+                self.edit_writers(&|client| _ = program::share_lock(client, old));
+                keys::name_after_data(&mut self.scenario);
             }
-            DesignChange::SameLock if has_lock => self.edit_writers(&|client| _ = program::share_lock(client, old)),
             DesignChange::Unlock if has_lock => self.add_unlocks(old),
             DesignChange::Exclusive if has_lock => self.edit_writers(&|client| program::lock_exclusively(client, old)),
             DesignChange::RowOrder => rows::order_rows(&mut self.scenario, has_lock),
@@ -279,14 +280,15 @@ impl System {
 
     fn add_unlocks(&mut self, old: &Scenario) {
         let (has_fixed_lease, ttl) = (self.has_fixed_lease(), self.ttl());
-        for client in &mut self.scenario.clients {
+        let old = &*old.with_expanded_keys();
+        for (client, expanded) in self.scenario.clients.iter_mut().zip(&old.clients) {
             // A client that gives up on a busy key may mean it to last: as a minimum hold, or to turn away a repeat.
             let expires = has_fixed_lease || client.steps.iter().any(|step| step.ttl().is_some());
             let blocks_next_run = Span::ZERO < client.every && client.every <= ttl;
             let mut sharers = old
                 .clients
                 .iter()
-                .filter(|other| other.steps.iter().any(program::is_lock) && other.locks == client.locks);
+                .filter(|other| other.steps.iter().any(program::is_lock) && other.locks == expanded.locks);
             let blocks_others = sharers.any(|other| {
                 (other.operation_name(), old.job_of(other)) != (client.operation_name(), old.job_of(client))
             });
@@ -425,18 +427,11 @@ impl System {
             let uses_lock = |step: &ClientStep| step.slot().is_some();
             for client in scenario.clients.iter_mut().filter(|client| !client.steps.iter().any(uses_lock)) {
                 program::enclose_in_lock(client, &old.scenario);
-                client.locks = lock_of(client, &old.scenario);
+                client.locks = vec![(LockId(0), Mode::Exclusive)];
             }
         }
         self.lock = lock.clone();
     }
-}
-
-/// Returns the lock for a client that had none. If the scenario has one key for each value (cell) of the resource, it
-/// is the key of the client's value. Otherwise it is the first key.
-fn lock_of(client: &ClientSettings, scenario: &Scenario) -> Vec<(LockId, Mode)> {
-    let has_lock_per_cell = scenario.lock.keys.len() == scenario.cells().count();
-    vec![(LockId(if has_lock_per_cell { client.cell.0 } else { 0 }), Mode::Exclusive)]
 }
 
 /// Returns whether the retry of one of the client's writes reads again without leaving its transaction.

@@ -8,6 +8,8 @@ pub use change::DesignChange;
 
 pub mod fix;
 
+mod keys;
+
 mod lease;
 pub use lease::LeaseUse;
 
@@ -26,7 +28,6 @@ pub use resources::is_repeatable;
 pub mod role;
 
 mod rows;
-pub use rows::replace_cell;
 
 mod served;
 pub use served::Served;

@@ -95,13 +95,14 @@ fn lock_before_read(client: &mut ClientSettings) -> Option<()> {
 
 /// Gives the client the first of the keys under which any client updates the same data.
 pub(super) fn share_lock(client: &mut ClientSettings, scenario: &Scenario) -> Option<()> {
-    let updates = |client: &ClientSettings, cell| {
-        (client.cell == cell && client.does_work(&scenario.resources))
-            || client.steps.iter().any(|step| step.is_effect() && step.cell(client.cell) == Some(cell))
-    };
     let lockers = scenario.clients.iter().filter(|other| other.steps.iter().any(is_lock));
     let first = lockers
-        .filter(|other| client.cells().chain([client.cell]).any(|cell| updates(client, cell) && updates(other, cell)))
+        .filter(|other| {
+            client
+                .cells()
+                .chain([client.cell])
+                .any(|cell| scenario.updates(client, cell) && scenario.updates(other, cell))
+        })
         .min_by_key(|other| other.locks[0].0.0)?;
     if first.locks.len() == 1 && client.locks.len() <= 1 {
         client.locks.clone_from(&first.locks);
@@ -305,7 +306,7 @@ fn is_in_database(client: &ClientSettings, step: ClientStep, scenario: &Scenario
 
 /// Returns whether the step is an update that relies on the lock: a write that no row lock protects, or an update
 /// whose limit only the client has checked.
-fn is_plain_write(client: &ClientSettings, index: usize) -> bool {
+pub(super) fn is_plain_write(client: &ClientSettings, index: usize) -> bool {
     let locks_row = |read: usize| {
         matches!(client.steps[read], ClientStep::Read { for_update: true, .. })
             && transaction_around(&client.steps, read).is_some()

@@ -26,7 +26,7 @@ pub const ASSUMED_LATENCY: Span = Span(500);
 pub struct Role {
     /// The representative's id in the system's scenario.
     pub id: ClientId,
-    /// The representative's settings, changed so that it runs once and in a process of its own.
+    /// The representative's settings, changed so that it runs once.
     pub client: ClientSettings,
     /// Whether the scenario gives this client its own clock or network link. Such a client shares its role with nobody.
     has_own_clock_or_link: bool,
@@ -34,14 +34,16 @@ pub struct Role {
     second_name: Option<Arc<str>>,
 }
 
-/// Groups the clients that update or lock. Clients that differ only in their times and amounts share a role,
+/// Groups the clients that update, lock, or act on what they read. Clients that differ only in their times and amounts share a role,
 /// and the slowest represents it. The slowest role comes first.
 pub fn roles(system: &System) -> Vec<Role> {
     let mut roles: Vec<Role> = Vec::new();
     for (id, client) in (0..).map(ClientId).zip(&system.scenario.clients) {
         // A client that only reads can still block the others.
         let takes_lock = system.takes_lock() && client.steps.iter().any(is_lock);
-        if !takes_lock && !system.writers().any(|writer| writer.name == client.name) {
+        // What a client does after a read can depend on the updates of others.
+        let acts_on_read = client.steps.iter().any(|step| step.is_read()) && client.steps.contains(&ClientStep::Call);
+        if !takes_lock && !acts_on_read && !system.writers().any(|writer| writer.name == client.name) {
             continue;
         }
         let role = Role::new(id, &system.scenario);
@@ -60,11 +62,11 @@ pub fn roles(system: &System) -> Vec<Role> {
 impl Role {
     fn new(id: ClientId, scenario: &Scenario) -> Role {
         let original = &scenario.clients[usize::from(id.0)];
-        // Reset the settings that say when, how often and in which process the client runs.
-        let ClientSettings { process, shares_token, starts, runs, every, .. } = ClientSettings::default();
+        // Reset the settings that say when and how often the client runs.
+        let ClientSettings { starts, runs, every, .. } = ClientSettings::default();
         let steps =
             join_work(if original.does_work(&scenario.resources) { &original.steps } else { active_steps(original) });
-        let client = ClientSettings { process, shares_token, starts, runs, every, steps, ..original.clone() };
+        let client = ClientSettings { starts, runs, every, steps, ..original.clone() };
         Role { id, client, has_own_clock_or_link: scenario.has_own_clock_or_link(id), second_name: None }
     }
 

@@ -32,15 +32,23 @@ pub(super) fn order_rows(scenario: &mut Scenario, has_lock: bool) {
 ///
 /// The lock is the transaction's first statement, because in MySQL an earlier read would fix what the count sees.
 pub(super) fn lock_parent(scenario: &mut Scenario) {
-    let old = scenario.clone();
-    let inserts: Vec<Option<usize>> = old.clients.iter().map(|client| limited_insert(client, &old)).collect();
-    if inserts.iter().all(Option::is_none) {
-        return;
-    }
-    let parent = existing_parent(&old).unwrap_or_else(|| add_parent(scenario));
-    for (client, insert) in scenario.clients.iter_mut().zip(inserts) {
-        if let Some(insert) = insert {
-            count_under_parent(client, insert, parent);
+    for rows in (0..scenario.cells().count() as u8).rev().map(CellId) {
+        let resource = &scenario.resources[scenario.resource_index(rows)];
+        let inserts = |client: &ClientSettings| {
+            let mut steps = client.steps.iter();
+            steps.position(|step| matches!(step, ClientStep::Insert { .. }) && step.cell(client.cell) == Some(rows))
+        };
+        if resource.bound_value().is_none()
+            || resource.unique_index
+            || scenario.clients.iter().all(|it| inserts(it).is_none())
+        {
+            continue;
+        }
+        let parent = parent_row(scenario, rows);
+        for client in &mut scenario.clients {
+            if let Some(insert) = inserts(client) {
+                count_under_parent(client, insert, parent);
+            }
         }
     }
 }
@@ -75,62 +83,33 @@ fn sort_statements(steps: &mut [ClientStep], own: CellId, rows: &BTreeSet<CellId
     places.into_iter().zip(sorted).for_each(|(place, step)| *place = step);
 }
 
-fn limited_insert(client: &ClientSettings, scenario: &Scenario) -> Option<usize> {
-    client.steps.iter().position(|step| {
-        let rows = step.cell(client.cell).and_then(|cell| scenario.cell(cell));
-        matches!(step, ClientStep::Insert { .. })
-            && rows.is_some_and(|(_, it)| it.bound_value().is_some() && !it.unique_index)
-    })
-}
-
-/// Returns an existing row that some client locks already.
-fn existing_parent(scenario: &Scenario) -> Option<CellId> {
-    scenario.clients.iter().find_map(|client| {
-        let locking = client.steps.iter().filter(|step| matches!(step, ClientStep::Read { for_update: true, .. }));
-        let mut cells = locking.filter_map(|step| step.cell(client.cell));
-        cells.find(|cell| {
-            scenario.cell(*cell).is_some_and(|(_, it)| !matches!(it.kind, ResourceKind::Rows | ResourceKind::Job))
-        })
-    })
-}
-
-fn add_parent(scenario: &mut Scenario) -> CellId {
-    let rows = scenario.resources.iter().find(|it| it.kind == ResourceKind::Rows).expect("a client inserts rows");
+/// Returns the row to which some `rows` belong. If the file names none that can be locked, their resource gets a new
+/// parent, with a row for each of its cells. That takes over any other `belongs_to`.
+fn parent_row(scenario: &mut Scenario, rows: CellId) -> CellId {
+    let can_be_locked = |cell: &CellId| {
+        let resource = &scenario.resources[scenario.resource_index(*cell)];
+        resource.stored_in == ResourceStore::Database
+            && !matches!(resource.kind, ResourceKind::Rows | ResourceKind::Job | ResourceKind::Work)
+    };
+    if let Some(stated) = scenario.with_parents(rows).into_iter().find(can_be_locked) {
+        return stated;
+    }
+    let child = scenario.resource_index(rows);
+    let names = ["parent".to_owned()].into_iter().chain((2..).map(|number| format!("parent{number}")));
+    let free_names = names.filter(|name| scenario.cell_named(name).is_none()).map(Arc::from);
+    let cells: Vec<Arc<str>> = free_names.take(scenario.resources[child].cells.len()).collect();
     let parent = ResourceSettings {
-        cells: vec![Arc::from("parent")],
+        belongs_to: std::mem::replace(&mut scenario.resources[child].belongs_to, cells.clone()),
+        cells,
         guard: Some(Guard::None),
         stored_in: ResourceStore::Database,
-        engine: rows.engine,
+        engine: scenario.resources[child].engine,
         ..ResourceSettings::default()
     };
-    add_resource(scenario, parent)
-}
-
-/// Adds a resource with one cell, and returns that. It is renamed if its name is taken.
-fn add_resource(scenario: &mut Scenario, mut resource: ResourceSettings) -> CellId {
-    while scenario.cells().any(|(name, _)| *name == resource.cells[0]) {
-        resource.cells[0] = format!("{}2", resource.cells[0]).into();
-    }
+    scenario.resources.push(parent);
     // With several resources, every step must name its cell.
-    for client in &mut scenario.clients {
-        replace_cell(client, client.cell, client.cell);
-    }
-    scenario.resources.push(resource);
-    CellId((scenario.cells().count() - 1) as u8)
-}
-
-/// Makes the steps that use the cell `old` name the cell `new`.
-pub fn replace_cell(client: &mut ClientSettings, old: CellId, new: CellId) {
-    for step in client.steps.iter_mut().filter(|step| step.cell(client.cell) == Some(old)) {
-        if let ClientStep::Read { cell, .. }
-        | ClientStep::Write { cell, .. }
-        | ClientStep::Atomic { cell, .. }
-        | ClientStep::Insert { cell, .. }
-        | ClientStep::Claim { cell } = step
-        {
-            *cell = Some(new);
-        }
-    }
+    scenario.clients.iter_mut().for_each(|client| *client = client.with_cells(|cell| cell));
+    scenario.parent_of(rows).expect("the parent was just added")
 }
 
 fn count_under_parent(client: &mut ClientSettings, insert: usize, parent: CellId) {

@@ -12,8 +12,8 @@ use locklab_locks::LockSpec;
 use locklab_servers::database::Engine;
 
 use super::{
-    ClientSettings, ConnectionSettings, DuplicateCost, Fault, FaultKind, FaultTime, LockSettings, Milestone,
-    NetworkSettings, ResourceSettings, ResourceStore, Scenario, ServerSettings, ThirdPartySettings, Trigger,
+    ClientSettings, ConnectionSettings, DuplicateCost, Fault, FaultKind, FaultTime, KeyTemplate, LockSettings,
+    Milestone, NetworkSettings, ResourceSettings, ResourceStore, Scenario, ServerSettings, ThirdPartySettings, Trigger,
 };
 
 impl Scenario {
@@ -90,7 +90,8 @@ impl LockSettings {
         LockSettings {
             kind: lock.name.clone(),
             definition: (!lock.is_built_in()).then(|| lock.source.clone()),
-            keys: vec![Arc::from(LockSettings::DEFAULT_KEY)],
+            keys: vec![KeyTemplate::literal(LockSettings::DEFAULT_KEY)],
+            sorts_keys: false,
             ttl: lock.defaults.ttl,
             retry: lock.defaults.retry,
             backoff: Span::ZERO,
@@ -123,6 +124,7 @@ impl ResourceSettings {
             catches_up: false,
             expires_after: None,
             cells: vec![Arc::from(kind.name())],
+            belongs_to: Vec::new(),
             stored_in: ResourceStore::Separate,
             engine: Engine::default(),
             fence_reads: true,

@@ -70,6 +70,7 @@ impl PartialEq for LockSettings {
             kind,
             definition,
             keys,
+            sorts_keys,
             backoff,
             connection,
             extra,
@@ -88,6 +89,7 @@ impl PartialEq for LockSettings {
         *kind == other.kind
             && *definition == other.definition
             && *keys == other.keys
+            && *sorts_keys == other.sorts_keys
             && *backoff == other.backoff
             && *connection == other.connection
             && *extra == other.extra

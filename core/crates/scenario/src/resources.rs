@@ -1,5 +1,6 @@
 //! Looks up a scenario's cells, and the servers that store them.
 
+use std::iter::repeat_n;
 use std::sync::Arc;
 
 use locklab_history::{CellId, ClientStep, Machine, ResourceKind};
@@ -16,6 +17,59 @@ impl Scenario {
     /// Returns the name and the resource of a cell, or `None` if there is no such cell.
     pub fn cell(&self, cell: CellId) -> Option<(&Arc<str>, &ResourceSettings)> {
         self.cells().nth(cell.0.into())
+    }
+
+    /// Returns the cell with this name, if there is one.
+    pub fn cell_named(&self, name: &str) -> Option<CellId> {
+        self.cells().position(|(known, _)| **known == *name).map(|index| CellId(index as u8))
+    }
+
+    /// Returns the cell to which a cell [belongs](ResourceSettings::belongs_to), if any.
+    pub fn parent_of(&self, cell: CellId) -> Option<CellId> {
+        let (name, resource) = self.cell(cell)?;
+        match &resource.belongs_to[..] {
+            [parent] => self.cell_named(parent),
+            parents => self.cell_named(parents.get(resource.cells.iter().position(|own| own == name)?)?),
+        }
+    }
+
+    /// Returns all cells that requests share if they share `cell`: that cell, its parent, and so on.
+    pub fn with_parents(&self, cell: CellId) -> Vec<CellId> {
+        let mut cells = vec![cell];
+        // Two resources may belong to each other.
+        while let Some(parent) = self.parent_of(cells[cells.len() - 1]).filter(|parent| !cells.contains(parent)) {
+            cells.push(parent);
+        }
+        cells
+    }
+
+    /// Returns the index of a cell's resource.
+    ///
+    /// # Panics
+    /// Panics if there is no such cell.
+    pub fn resource_index(&self, cell: CellId) -> usize {
+        let mut owners = self.resources.iter().enumerate().flat_map(|(index, it)| repeat_n(index, it.cells.len()));
+        owners.nth(cell.0.into()).expect("the cell exists")
+    }
+
+    /// Returns the cells that a client's requests are about, each once: those of its steps, its work, and those after
+    /// which its keys are named.
+    pub fn cells_of(&self, client: &ClientSettings) -> Vec<CellId> {
+        let work = client.does_work(&self.resources).then_some(client.cell);
+        let in_keys = self.keys_of(client).flat_map(|key| self.cells_in_key(key, client));
+        let mut cells = Vec::new();
+        for cell in client.cells_in_use().chain(work).chain(in_keys) {
+            if !cells.contains(&cell) {
+                cells.push(cell);
+            }
+        }
+        cells
+    }
+
+    /// Returns whether a client updates a cell or, if the cell is work, does it.
+    pub fn updates(&self, client: &ClientSettings, cell: CellId) -> bool {
+        (client.cell == cell && client.does_work(&self.resources))
+            || client.steps.iter().any(|step| step.is_update() && step.cell(client.cell) == Some(cell))
     }
 
     /// Returns the job that a client runs, if any.
@@ -78,6 +132,22 @@ impl ClientSettings {
     /// Iterates over the cells of its steps or, if they use none, over its own.
     pub(crate) fn cells_in_use(&self) -> impl Iterator<Item = CellId> {
         self.cells().chain(self.cells().next().is_none().then_some(self.cell))
+    }
+
+    /// Returns the client with a `new` cell in the place of each one. All steps that use a cell then name it.
+    pub fn with_cells(&self, new: impl Fn(CellId) -> CellId) -> ClientSettings {
+        let mut steps = self.steps.clone();
+        for step in &mut steps {
+            if let ClientStep::Read { cell, .. }
+            | ClientStep::Write { cell, .. }
+            | ClientStep::Atomic { cell, .. }
+            | ClientStep::Insert { cell, .. }
+            | ClientStep::Claim { cell } = step
+            {
+                *cell = Some(new(cell.unwrap_or(self.cell)));
+            }
+        }
+        ClientSettings { steps, cell: new(self.cell), ..self.clone() }
     }
 
     /// Returns whether the client's cell is work that must not overlap, so that its duration steps are that work.

@@ -16,7 +16,7 @@ use locklab_resource::ResourceStore;
 use locklab_servers::database::Engine;
 use locklab_servers::redis::Version;
 
-use super::{EditKind, FailoverMode, Replication};
+use super::{EditKind, FailoverMode, KeyTemplate, Replication};
 
 /// The server configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -182,8 +182,10 @@ pub struct LockSettings {
     pub kind: Arc<str>,
     /// The inline definition of `kind`, if it is a custom lock.
     pub definition: Option<Arc<str>>,
-    /// The lock keys, indexed by [`LockId`].
-    pub keys: Vec<Arc<str>>,
+    /// The lock keys as the file writes them, indexed by [`LockId`].
+    pub keys: Vec<KeyTemplate>,
+    /// Whether a client sorts the keys that it takes one after the other, so that all clients take them in one order.
+    pub sorts_keys: bool,
     /// The lease duration.
     pub ttl: Span,
     /// The delay between acquisition attempts.
@@ -296,6 +298,9 @@ pub struct ResourceSettings {
     pub expires_after: Option<Span>,
     /// The cell names. Never empty.
     pub cells: Vec<Arc<str>>,
+    /// The cell of another resource to which the cells belong: one for all of them, one for each, or none. Requests
+    /// that share a cell also share the one to which it belongs, as two bookings of one room share the room.
+    pub belongs_to: Vec<Arc<str>>,
     /// The server that stores the resource.
     pub stored_in: ResourceStore,
     /// Which database that is, if it is one.

@@ -181,6 +181,7 @@ impl Plan {
     /// `scenario` must already use the defaults of `spec`.
     pub(super) fn without_holder_rules(scenario: &Scenario, spec: &LockSpec) -> Result<Plan, NotApplicable> {
         scenario.check_runnable().map_err(|error| NotApplicable { reason: error.reason })?;
+        let scenario = &*scenario.with_expanded_keys();
         let topology = scenario.topology_for(spec);
         let names = topology.names();
         check_quorum_nodes(scenario, spec, &topology)?;
@@ -206,7 +207,7 @@ impl Plan {
             .collect();
         let data = DataPlan::new(scenario, spec)?;
         let tables = if spec.requires == ServerRequirement::Database {
-            locklab_locks::tables(&scenario.lock.keys)
+            locklab_locks::tables(&scenario.expanded_keys())
         } else {
             Vec::new()
         };
@@ -400,10 +401,11 @@ fn params_per_lock(scenario: &Scenario, spec: &LockSpec, topology: &Topology) ->
         .filter(|(name, _)| spec.parameter(name).is_ok())
         .map(|(name, value)| (name.clone(), value.clone()))
         .collect();
-    lock.keys
-        .iter()
+    scenario
+        .expanded_keys()
+        .into_iter()
         .map(|key| Params {
-            key: key.clone(),
+            key,
             ttl: lock.ttl,
             retry: lock.retry,
             backoff: lock.backoff,

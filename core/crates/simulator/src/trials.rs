@@ -14,7 +14,7 @@ use locklab_history::wire::{ClientId, Command, LockId};
 use locklab_history::{ClientEvent, ClientStep, Event, EventKind, History, Mode};
 use locklab_i18n::{Text, tr};
 use locklab_locks::{Acquisition, InferenceTrial, Probe, TokenFormat, Undo};
-use locklab_scenario::{ClientSettings, Fault, FaultKind, FaultTime, Memory, Scenario};
+use locklab_scenario::{ClientSettings, Fault, FaultKind, FaultTime, KeyTemplate, Memory, Scenario};
 
 use super::{Model, Plan, Recorder, StepStatus, World};
 
@@ -56,7 +56,7 @@ impl<'a> Trials<'a> {
         let mut base = Scenario::new("trial", &plan.lock);
         (base.servers, base.lock) = (scenario.servers.clone(), scenario.lock.clone());
         (base.servers.clocks, base.servers.memory) = (Vec::new(), Memory::Available);
-        base.lock.keys = vec![plan.params[lock].key.clone()];
+        base.lock.keys = vec![KeyTemplate::literal(&plan.params[lock].key)];
         (base.lock.retry, base.lock.backoff, base.lock.jitter) = (Span(1), Span::ZERO, Span::ZERO);
         let has_threads = scenario.clients.iter().any(|client| client.process.is_some());
         let hides_names = has_threads && scenario.lock.token == TokenFormat::PerClient;

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use locklab_core::history::ResourceKind;
 use locklab_core::i18n::Text;
-use locklab_core::scenario::{ResourceStore, Scenario, Starter, Trigger};
+use locklab_core::scenario::{Placeholder, ResourceStore, Scenario, Starter, Trigger};
 use locklab_core::tr;
 
 /// Each starter's name and design. They are parsed once, because every rendering of the form looks for its task.
@@ -64,7 +64,11 @@ impl Task {
         (scenario.resources, scenario.clients) = (resources, clients);
         (scenario.third_party, scenario.ruled_out) = (third_party, ruled_out);
         scenario.expectations.clear();
-        scenario.lock.keys.truncate(1);
+        // The old cells are gone, and a task has only one.
+        let own_cell = |placeholder: &Placeholder| {
+            matches!(placeholder, Placeholder::Cell(_)).then(|| Placeholder::OwnCell.into())
+        };
+        scenario.lock.keys = vec![scenario.lock.keys[0].replace(own_cell)];
         scenario.servers.clocks.retain(|(machine, ..)| machine.client().is_none());
         scenario.network.links.retain(|(from, to, _)| from.client().is_none() && to.client().is_none());
         scenario.faults.retain(|fault| {

@@ -10,7 +10,7 @@ use locklab_core::history::{ClientEvent, ClientStep, EventKind, History, LockEve
 use locklab_core::i18n::Text;
 use locklab_core::lock_review::OptionalCalls;
 use locklab_core::locks::{self, Acquisition, HolderRule, InferenceTrial, Probe, Undo, infer_holder_rule};
-use locklab_core::scenario::{ClientSettings, FaultKind, FaultTime, Milestone, Scenario};
+use locklab_core::scenario::{ClientSettings, FaultKind, FaultTime, KeyTemplate, Milestone, Scenario};
 use locklab_core::simulator::Plan;
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::ClientId;
@@ -149,7 +149,7 @@ fn scenarios(original: &Scenario) -> [Scenario; 4] {
     let single_client = |work| {
         let mut scenario = Scenario::new("calibration", locks::find("token-lua").expect("the lock is built in"));
         scenario.lock.ttl = TTL;
-        scenario.lock.keys.clone_from(&original.lock.keys);
+        scenario.lock.keys = vec![KeyTemplate::literal(&original.expanded_keys()[0])];
         scenario.servers.topology.clone_from(&original.servers.topology);
         scenario.time_limit = Some(Time::START + limit);
         scenario.add_client(client("A", work));

@@ -110,7 +110,7 @@ impl Adapter {
     /// Returns the calibration for the scenario's key and nodes, measuring it on first use.
     fn calibration(&self, scenario: &Scenario) -> Result<Calibration, LiveError> {
         let mut known = self.calibrations.lock().expect("a calibration panicked");
-        let key = (scenario.lock.keys[0].clone(), plan::node_count(scenario));
+        let key = (scenario.expanded_keys().swap_remove(0), plan::node_count(scenario));
         if let Some(calibration) = known.get(&key) {
             return Ok(calibration.clone());
         }

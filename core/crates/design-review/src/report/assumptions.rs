@@ -12,6 +12,7 @@ use locklab_locks::LockSpec;
 use locklab_scenario::{DuplicateCost, EditKind, ResourceStore, StatedKeys, Topology};
 use locklab_servers::database::Engine;
 
+use super::sharing::key_scopes;
 use super::wording::{data_name, lock_server};
 use crate::{MeasuredSystem, Review};
 
@@ -25,7 +26,8 @@ pub(super) fn assumptions(review: &Review, best: &MeasuredSystem, stated: &State
     });
     let of_edits = edits.into_iter().map(assumption).collect();
     let defaults = defaults(&review.entries[0].system, &best.system, stated);
-    [of_data(&best.system), of_edits, of_requests(&best.system), of_lock(best), defaults].concat()
+    let parents = parents(&review.entries[0].system);
+    [of_data(&best.system), parents, of_edits, of_requests(&best.system), of_lock(best), defaults].concat()
 }
 
 fn of_data(system: &System) -> Vec<Text> {
@@ -48,9 +50,18 @@ fn of_data(system: &System) -> Vec<Text> {
     clauses.extend((retries && system.longest_work() > Span::ZERO).then(|| tr!("the work is safe to repeat")));
     let locks_row = system.steps().any(|step| matches!(step, ClientStep::Read { for_update: true, .. }));
     if locks_row || (system.lock.is_transaction_scoped() && system.lock.uses_lock_table()) {
-        clauses.push(tr!("competing requests lock the same existing row with `FOR UPDATE`"));
+        clauses.push(tr!("each row that is locked with `FOR UPDATE` exists"));
     }
     clauses
+}
+
+/// Repeats each `belongs_to` of the file, because no test tries the contrary.
+fn parents(system: &System) -> Vec<Text> {
+    let clauses = system.scenario.resources.iter().filter_map(|resource| {
+        let (name, parent) = (&resource.cells[0], resource.belongs_to.first()?);
+        Some(tr!("requests that share `{name}` also share `{parent}`", name, parent))
+    });
+    clauses.collect()
 }
 
 /// A read under the lock must see the last holder's commit, which an older snapshot would hide.
@@ -91,8 +102,9 @@ fn of_lock(measured: &MeasuredSystem) -> Vec<Text> {
     if !system.takes_lock() {
         return clauses;
     }
-    if system.updated_resources().len() > 1 && system.scenario.lock.keys.len() == 1 {
-        clauses.push(tr!("requests that share any data use the same lock key, even for different users"));
+    // A design that stays has these in its first paragraph.
+    if !system.changes.is_empty() {
+        clauses.extend(key_scopes(system));
     }
     if system.scenario.stores_in(ResourceStore::Database) {
         clauses.extend(lock.is_session_scoped().then(|| tr!("the writes use the connection that holds the lock")));

@@ -12,9 +12,10 @@ use locklab_scenario::FaultKind;
 use locklab_view::Scene;
 
 use super::rounding::with_round_faults;
+use super::sharing::shared_cells;
 use super::wording::{data_name, paragraph};
 use crate::condition::Group;
-use crate::rivals::Rival;
+use crate::test_case::Rival;
 use crate::{Condition, Review, ReviewedSystem, Trial};
 
 /// The same faults and start times, in the user's system and in the recommended design.
@@ -163,9 +164,7 @@ fn differences_from_file(system: &System, trial: &Trial) -> Vec<Text> {
     });
     let rival = trial.rival().and_then(|rival| match rival {
         Rival::Different if system.is_job() => Some(tr!("a different operation uses the same data")),
-        Rival::Neighbor(shared) => {
-            Some(tr!("two requests have only {name} in common", name = data_name(&system.scenario.resources[shared])))
-        }
+        Rival::Neighbor { .. } | Rival::Swapped(..) => shared_cells(&system.scenario, trial),
         Rival::Repeat => Some(tr!("the same request arrives twice")),
         Rival::Faster => Some(tr!("another request is much faster")),
         Rival::Nobody if system.is_job() => Some(tr!("no second request comes")),

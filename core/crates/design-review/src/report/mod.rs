@@ -12,6 +12,7 @@ pub use problem::Diagnosis;
 pub(crate) use problem::notice;
 mod recommendation;
 pub use recommendation::{Recommendation, RecommendationKind, RecommendedEdit};
+mod sharing;
 mod slides;
 pub use slides::DesignSlide;
 mod summary;

@@ -3,12 +3,14 @@
 use locklab_checker::Harm;
 use locklab_edits::wording::{capitalized, design_name};
 use locklab_i18n::{Text, tr};
+use locklab_scenario::StatedKeys;
 use locklab_view::document::{Document, TextTone};
 
 use super::Contrast;
 use super::margins::safe_pause;
 use super::purpose::purpose;
 use super::risk::{Risk, harm_phrase};
+use super::sharing::{key_paragraph, splits};
 use super::wording::{join_with_or, list, paragraph, titles};
 use crate::expected::Expected;
 use crate::{Condition, Review, ReviewedSystem};
@@ -46,10 +48,12 @@ impl Diagnosis {
 }
 
 /// Returns the paragraphs on the user's design.
-pub(super) fn problem(review: &Review, contrast: Option<&Contrast>) -> Vec<Text> {
+pub(super) fn problem(review: &Review, contrast: Option<&Contrast>, stated: &StatedKeys) -> Vec<Text> {
     let (current, best) = (&review.entries[0], &review.entries[review.best()]);
+    let states_key = stated.contains("lock", "key") || stated.contains("lock", "keys");
     let mut paragraphs =
-        Vec::from_iter(short_lease(current).or_else(|| review.is_decided().then(|| own_faults(review))?));
+        Vec::from_iter(best.system.changes.is_empty().then(|| key_paragraph(&best.system, states_key)));
+    paragraphs.extend(short_lease(current).or_else(|| review.is_decided().then(|| own_faults(review))?));
     match contrast {
         Some(contrast) => {
             paragraphs.push(contrast.story.clone());
@@ -58,6 +62,7 @@ pub(super) fn problem(review: &Review, contrast: Option<&Contrast>) -> Vec<Text>
         None if best.system.changes.is_empty() => {}
         None => paragraphs.push(flaw(review)),
     }
+    paragraphs.extend(splits(review, &[current, best]));
     paragraphs.retain(|text| !text.english().is_empty());
     paragraphs
 }

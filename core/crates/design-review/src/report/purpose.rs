@@ -6,7 +6,7 @@ use locklab_i18n::{Text, tr};
 
 use super::example::Failure;
 use super::risk::{Risk, harm_phrase};
-use crate::rivals::Rival;
+use crate::test_case::Rival;
 use crate::{Review, ReviewedSystem};
 
 /// Says how `best` gets worse without the edit that has this index. Returns `None` if the review did not get to that.

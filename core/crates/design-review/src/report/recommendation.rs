@@ -92,7 +92,7 @@ impl Recommendation {
                 Some(_) => tr!("{summary}; the lock itself has a defect", summary = summary(review, best)),
                 None => summary(review, best),
             },
-            reasons: problem(review, contrast),
+            reasons: problem(review, contrast, stated),
             result: result(review, best, contrast).unwrap_or_default(),
             fallback: fallback(review),
             remaining: not_tried(review).into_iter().chain(remaining(review, best, defect.as_ref())).collect(),

@@ -40,8 +40,8 @@ pub(super) fn not_modelled(entry: &ReviewedSystem) -> Vec<Text> {
     });
     let mut limits = Vec::from_iter(untested);
     limits.push(tr!("bugs in your code and libraries (see `locklab race`)"));
-    if entry.system.scenario.clients.iter().any(|client| client.process.is_some() || client.runs > 1) {
-        limits.push(tr!("threads and repeated runs, except in your scenario as written"));
+    if entry.system.scenario.clients.iter().any(|client| client.runs > 1) {
+        limits.push(tr!("repeated runs, except in your scenario as written"));
     }
     if let Some(measured) = entry.runnable() {
         limits.extend(

@@ -78,7 +78,7 @@ fn keep_usable_settings(settings: &mut LockSettings, lock: &LockSpec) -> Vec<Str
 /// Gives everything but the keys and a stated timeout the defaults of `lock`. Returns the tuning that is lost.
 fn reset_settings(settings: &mut LockSettings, lock: &LockSpec) -> Vec<String> {
     let old = std::mem::replace(settings, LockSettings::new(lock));
-    settings.keys.clone_from(&old.keys);
+    (settings.keys, settings.sorts_keys) = (old.keys.clone(), old.sorts_keys);
     if old.connection.has_explicit_timeout {
         settings.timeout = old.timeout;
         settings.connection.has_explicit_timeout = true;

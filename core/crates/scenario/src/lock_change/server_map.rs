@@ -36,7 +36,7 @@ impl ServerMap {
             Topology::Independent { .. } => {
                 scenario.faults.iter().flat_map(|fault| nodes(fault.kind.machines())).next()
             }
-            _ => scenario.lock.keys.first().map(|key| source.slot_master(hash_slot(key.as_bytes()))),
+            _ => scenario.expanded_keys().first().map(|key| source.slot_master(hash_slot(key.as_bytes()))),
         };
         let was_durable = scenario.servers.is_durable(Some(&source));
         ServerMap { source, target, primary: primary.unwrap_or(NodeId(0)), was_durable }

@@ -6,18 +6,17 @@ use std::sync::Arc;
 use locklab_application::{Reaction, Redelivery, RedeliveryTiming};
 use locklab_history::CellId;
 use locklab_history::time::{Span, Time};
-use locklab_history::wire::LockId;
 use locklab_i18n::tr;
 use toml::de::DeTable;
 
 use super::data_steps::Cells;
 use super::key::{Key, ValueType, key_names, keywords};
-use super::lock::{KeyScheme, ParsedLock, wait};
+use super::lock::{ParsedLock, wait};
 use super::steps::{self, Steps};
 use crate::config::{Diagnostics, Fields};
 use crate::resources::has_work;
 use crate::rules::{self, limits};
-use crate::{ClientSettings, ResourceSettings};
+use crate::{ClientSettings, Placeholder, ResourceSettings};
 
 pub(super) const KEYS: &[Key] = &[
     Key::required("name", ValueType::String, || tr!("The client's name.")),
@@ -166,14 +165,8 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
     };
     let skip_if_done = fields.boolean("skip_if_done", diagnostics).unwrap_or(default.skip_if_done);
     let has_valid_steps = steps.is_some();
-    let Steps { steps, slots } = steps.unwrap_or_default();
-    // Steps that name no key use this lock. With a key per cell, the keys are in the order of the cells.
-    let default_lock = match context.lock.map(|lock| lock.key_scheme) {
-        Some(KeyScheme::PerCell) => LockId(cell.0),
-        Some(KeyScheme::Named | KeyScheme::One) | None => LockId(0),
-    };
-    let locks = slots.into_iter().map(|(lock, mode)| (lock.unwrap_or(default_lock), mode)).collect();
-    let client = ClientSettings {
+    let Steps { steps, slots: locks } = steps.unwrap_or_default();
+    let mut client = ClientSettings {
         name: default.name,
         process,
         shares_token,
@@ -194,6 +187,17 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
         on_resource_timeout,
         redelivery,
     };
+    let keys = context.lock.map_or(&[][..], |lock| &lock.settings.keys);
+    if has_valid_steps
+        && fields.value("cell").is_none()
+        && client.keys_in(keys).any(|key| key.has(&Placeholder::OwnCell))
+    {
+        match rules::key::own_cell(&client, context.resources) {
+            Ok(cell) => client.cell = cell,
+            Err(problem) => _ = fields.report([problem], diagnostics),
+        }
+    }
+    fields.report(rules::key::same_in_each_run(&client, keys), diagnostics);
     fields.report(rules::client::settings(&client, amount.is_some(), context.resources), diagnostics);
     has_valid_steps.then_some(client)
 }

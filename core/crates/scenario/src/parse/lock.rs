@@ -13,17 +13,22 @@ use super::key::{FOREVER, Key, ValueType, has_key, keywords};
 use super::kind;
 use crate::config::{Diagnostics, Fields, TomlValue, integer, span, string, wrong_type};
 use crate::rules::{self, limits};
-use crate::{ConnectionSettings, LockSettings};
+use crate::{ConnectionSettings, KeyTemplate, LockSettings, ResourceSettings};
 
 /// The keys common to all locks.
 pub(super) const KEYS: &[Key] = &[
     Key::required("kind", ValueType::String, || tr!("A built-in lock, or a name for your own lock.")),
     Key::optional("definition", ValueType::String, || tr!("The definition of your own lock.")),
     Key::optional("key", ValueType::String, || {
-        tr!("The lock key. With {{cell}} in it, each resource cell has its own lock.")
+        tr!(
+            "The lock key. It is the same for everybody, unless it has a cell's name, cell, client or operation in braces."
+        )
     }),
     Key::optional("keys", ValueType::OneOrMore(&ValueType::String), || {
         tr!("The keys of several locks. Steps select one by name.")
+    }),
+    Key::optional("sort_keys", ValueType::Boolean, || {
+        tr!("Whether a client sorts the keys that it takes one after the other.")
     }),
     Key::optional("ttl", ValueType::Duration, || tr!("The lease duration.")),
     Key::optional("retry", ValueType::Duration, || tr!("The delay between attempts.")),
@@ -69,19 +74,17 @@ pub(super) struct ParsedLock {
 /// The way in which lock keys are declared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum KeyScheme {
-    /// One key for all clients.
+    /// `key = "order:{cell}"`: steps do not name it.
     One,
-    /// `key = "order:{cell}"`: one key per resource cell.
-    PerCell,
     /// `keys = ["a", "b"]`: each step names its key.
     Named,
 }
 
-/// Parses the table. `cells` are the names of the resource's cells.
+/// Parses the table. Its keys may name the cells of `resources`.
 pub(super) fn lock(
     table: &DeTable,
     fields: &Fields,
-    cells: &[Arc<str>],
+    resources: &[ResourceSettings],
     diagnostics: &mut Diagnostics,
 ) -> Option<ParsedLock> {
     let kind = match fields.value("kind") {
@@ -93,7 +96,8 @@ pub(super) fn lock(
     };
     let definition = fields.string("definition", diagnostics);
     let spec = kind.and_then(|kind| kind::resolve(&kind, definition.as_ref(), diagnostics));
-    let (keys, key_scheme) = keys(fields, cells, diagnostics);
+    let (keys, key_scheme) = keys(fields, resources, diagnostics);
+    let sorts_keys = fields.boolean("sort_keys", diagnostics).unwrap_or(false);
     let defaults = spec.as_ref().map(|spec| spec.defaults).unwrap_or_default();
     let ttl = limits::TTL.read(fields, diagnostics).unwrap_or(defaults.ttl);
     let retry = limits::RETRY.read(fields, diagnostics).unwrap_or(defaults.retry);
@@ -114,6 +118,7 @@ pub(super) fn lock(
         kind: spec.name.clone(),
         definition: definition.map(|definition| Arc::from(definition.text)),
         keys,
+        sorts_keys,
         ttl,
         retry,
         backoff,
@@ -153,24 +158,24 @@ pub(super) fn wait(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Spa
     span(&input, limits::WAIT.range, diagnostics)
 }
 
-fn keys(fields: &Fields, cells: &[Arc<str>], diagnostics: &mut Diagnostics) -> (Vec<Arc<str>>, KeyScheme) {
+fn keys(
+    fields: &Fields,
+    resources: &[ResourceSettings],
+    diagnostics: &mut Diagnostics,
+) -> (Vec<KeyTemplate>, KeyScheme) {
+    // The rules report a key that cannot be parsed.
+    let parse = |text: &str| KeyTemplate::parse(text).unwrap_or_else(|| KeyTemplate::literal(text));
     if let Some(items) = fields.strings("keys", diagnostics) {
         if fields.value("key").is_some() {
             diagnostics.add(fields.key_range("keys"), tr!("`key` and `keys` cannot be used together"));
         }
-        let mut keys: Vec<Arc<str>> = items.iter().map(|input| Arc::from(input.text)).collect();
-        fields.report(rules::lock::key_list(&keys), diagnostics);
-        keys.truncate(limits::MAX_KEYS);
-        return (keys, KeyScheme::Named);
+        let texts: Vec<&str> = items.iter().map(|input| input.text).collect();
+        fields.report(rules::key::list(&texts, resources), diagnostics);
+        return (texts.into_iter().take(limits::MAX_KEYS).map(parse).collect(), KeyScheme::Named);
     }
     let input = fields.string("key", diagnostics);
-    let Some(input) = input.filter(|input| !fields.report(rules::lock::key(input.text), diagnostics)) else {
-        return (vec![Arc::from(LockSettings::DEFAULT_KEY)], KeyScheme::One);
-    };
-    if input.text.contains("{cell}") {
-        return (cells.iter().map(|cell| Arc::from(input.text.replace("{cell}", cell))).collect(), KeyScheme::PerCell);
-    }
-    (vec![Arc::from(input.text)], KeyScheme::One)
+    let valid = input.filter(|input| !fields.report(rules::key::key(input.text, resources), diagnostics));
+    (vec![parse(valid.map_or(LockSettings::DEFAULT_KEY, |input| input.text))], KeyScheme::One)
 }
 
 /// Parses a lock-specific parameter. It is validated later, once the set of locks is known.

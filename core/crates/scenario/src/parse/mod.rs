@@ -259,6 +259,7 @@ fn scenario(
         faults,
         expectations,
     };
+    root.report(rules::key::expanded_count(scenario.expanded_keys().len()), diagnostics);
     diagnostics.is_empty().then_some(scenario)
 }
 
@@ -271,8 +272,7 @@ fn lock(root: &Fields, resources: &[ResourceSettings], diagnostics: &mut Diagnos
     // Accept any key here. Lock-specific parameters are validated after the expectations.
     let keys: Vec<&str> = table.keys().map(|key| key.get_ref().as_ref()).collect();
     let fields = Fields::new(table, value.span(), "[lock]", &keys, diagnostics);
-    let cells: Vec<_> = crate::resources::cells(resources).map(|(name, _)| name.clone()).collect();
-    lock::lock(table, &fields, &cells, diagnostics)
+    lock::lock(table, &fields, resources, diagnostics)
 }
 
 fn report_missing_table(key: &str, diagnostics: &mut Diagnostics) {

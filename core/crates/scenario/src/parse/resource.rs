@@ -43,6 +43,9 @@ pub(super) const KEYS: &[Key] = &[
     Key::optional("cells", ValueType::OneOrMore(&ValueType::String), || {
         tr!("The names of the separate values, such as one per order.")
     }),
+    Key::optional("belongs_to", ValueType::OneOrMore(&ValueType::String), || {
+        tr!("The resource that requests also share if they share this one, such as the room of some bookings.")
+    }),
     Key::optional("stored_in", ValueType::Keyword(|| keywords(&STORES)), || {
         tr!("The server that stores the resource.")
     }),
@@ -96,7 +99,8 @@ pub(super) fn resources(
     diagnostics: &mut Diagnostics,
 ) -> Vec<ResourceSettings> {
     let mut resources = Vec::new();
-    for fields in &sections(root, diagnostics) {
+    let sections = sections(root, diagnostics);
+    for fields in &sections {
         let resource = resource(fields, diagnostics);
         let cell_count = crate::resources::cells(&resources).count() + resource.cells.len();
         if fields.report(rules::resource::cell_count(cell_count), diagnostics) {
@@ -104,6 +108,9 @@ pub(super) fn resources(
         }
         fields.report(rules::resource::settings(&resource, &resources, topology), diagnostics);
         resources.push(resource);
+    }
+    for (fields, resource) in sections.iter().zip(&resources) {
+        fields.report(rules::resource::parents(resource, &resources), diagnostics);
     }
     if resources.is_empty() { vec![ResourceSettings::default()] } else { resources }
 }
@@ -155,6 +162,8 @@ fn resource(fields: &Fields, diagnostics: &mut Diagnostics) -> ResourceSettings 
     if !cells.is_empty() {
         settings.cells = cells;
     }
+    let parents = fields.strings("belongs_to", diagnostics).unwrap_or_default();
+    settings.belongs_to = parents.iter().map(|parent| Arc::from(parent.text)).collect();
     settings.resolution = limits::RESOLUTION.read(fields, diagnostics).unwrap_or(settings.resolution);
     settings.fence_reads = fields.boolean("fence_reads", diagnostics).unwrap_or(settings.fence_reads);
     settings.idempotency_key = fields.boolean("idempotency_key", diagnostics).unwrap_or(settings.idempotency_key);

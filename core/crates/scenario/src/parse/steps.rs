@@ -18,13 +18,16 @@ pub(crate) const MODES: [(&str, Mode); 2] = [("exclusive", Mode::Exclusive), ("s
 pub(super) const KEYWORDS: [&str; 12] =
     ["lock", "unlock", "extend", "check", "read", "write", "atomic", "insert", "claim", "call", "begin", "commit"];
 
+/// The key of a scenario that has no list of `keys`.
+const ONLY_KEY: LockId = LockId(0);
+
 /// A client's steps.
 #[derive(Default)]
 pub(super) struct Steps {
     /// The steps, which refer to locks by their index in `slots`.
     pub(super) steps: Vec<ClientStep>,
-    /// The distinct lock and mode pairs, in order of first use. `None` is the client's default lock.
-    pub(super) slots: Vec<(Option<LockId>, Mode)>,
+    /// The distinct lock and mode pairs, in order of first use.
+    pub(super) slots: Vec<(LockId, Mode)>,
 }
 
 /// Parses `steps` or `work`. `mode` applies to steps that do not specify one.
@@ -72,7 +75,7 @@ fn shorthand_hint() -> Text {
 fn shorthand(fields: &Fields, lock: Option<&ParsedLock>, mode: Mode, diagnostics: &mut Diagnostics) -> Option<Steps> {
     let span = limits::WORK.read(fields, diagnostics)?;
     if let Some(lock) = lock.filter(|lock| lock.key_scheme == KeyScheme::Named) {
-        let key = lock.settings.keys.first().map_or_else(|| "a".to_owned(), |key| excerpt(key));
+        let key = lock.settings.keys.first().map_or_else(|| "a".to_owned(), |key| excerpt(&key.to_string()));
         diagnostics.add(fields.key_range("work"), tr!("`work` cannot be used with named lock keys")).hint(tr!(
             "list the steps instead: `steps = [\"lock {key}\", \"read\", \"{work}\", \"write\", \"unlock {key}\"]`",
             key,
@@ -80,7 +83,7 @@ fn shorthand(fields: &Fields, lock: Option<&ParsedLock>, mode: Mode, diagnostics
         ));
         return None;
     }
-    Some(Steps { steps: ClientStep::read_modify_write(span).to_vec(), slots: vec![(None, mode)] })
+    Some(Steps { steps: ClientStep::read_modify_write(span).to_vec(), slots: vec![(ONLY_KEY, mode)] })
 }
 
 fn explicit_steps(
@@ -108,7 +111,7 @@ fn explicit_steps(
     }
     if parser.slots.is_empty() && lock.is_none_or(|lock| lock.key_scheme != KeyScheme::Named) {
         // A client needs a slot even if it never acquires the lock. With named keys, there is no default lock to add.
-        parser.slots.push((None, mode));
+        parser.slots.push((ONLY_KEY, mode));
     }
     if fields.report(rules::steps::lock_count(parser.slots.len()), diagnostics) {
         return None;
@@ -122,7 +125,7 @@ struct Parser<'a> {
     mode: Mode,
     cells: Cells<'a>,
     steps: Vec<ClientStep>,
-    slots: Vec<(Option<LockId>, Mode)>,
+    slots: Vec<(LockId, Mode)>,
 }
 
 impl Parser<'_> {
@@ -159,7 +162,8 @@ impl Parser<'_> {
         argument: Option<&str>,
         diagnostics: &mut Diagnostics,
     ) -> Option<ClientStep> {
-        let is_key = |word: &str| self.lock.is_some_and(|lock| lock.settings.keys.iter().any(|key| **key == *word));
+        let is_key =
+            |word: &str| self.lock.is_some_and(|lock| lock.settings.keys.iter().any(|key| key.to_string() == word));
         // A bare duration counts as an option, so that `lock 5s` gets the error that shows `ttl=5s`.
         let is_option = |word: &&str| (word.contains('=') || word.parse::<Span>().is_ok()) && !is_key(word);
         let (options, target): (Vec<&str>, Vec<&str>) = words(argument.unwrap_or("")).into_iter().partition(is_option);
@@ -200,10 +204,11 @@ impl Parser<'_> {
     fn slot(&mut self, input: &SpannedStr, argument: Option<&str>, diagnostics: &mut Diagnostics) -> Option<u8> {
         let (argument, mode) = argument.map_or((None, None), split_mode);
         let mode = mode.unwrap_or(self.mode);
-        let keys = self.lock.filter(|lock| lock.key_scheme == KeyScheme::Named).map(|lock| &lock.settings.keys);
+        let listing = self.lock.filter(|lock| lock.key_scheme == KeyScheme::Named);
+        let keys = listing.map(|lock| Vec::from_iter(lock.settings.keys.iter().map(ToString::to_string)));
         // `keys` is `None` unless `[lock]` has a `keys` list, and `argument` is the key that the step names.
         match (keys, argument) {
-            (None, None) => Some(self.intern_slot(None, mode)),
+            (None, None) => Some(self.intern_slot(ONLY_KEY, mode)),
             // `[lock]` is invalid, which has already been reported.
             (None, Some(_)) if self.lock.is_none() => None,
             (None, Some(argument)) => {
@@ -228,13 +233,13 @@ impl Parser<'_> {
                     diagnostics.add(input.at.clone(), message).names(&given, keys.iter().map(|key| &**key));
                     return None;
                 };
-                Some(self.intern_slot(Some(LockId(index as u8)), mode))
+                Some(self.intern_slot(LockId(index as u8), mode))
             }
         }
     }
 
     /// Returns the index of the slot, and adds the slot if it is new.
-    fn intern_slot(&mut self, lock: Option<LockId>, mode: Mode) -> u8 {
+    fn intern_slot(&mut self, lock: LockId, mode: Mode) -> u8 {
         let slot = self.slots.iter().position(|known| *known == (lock, mode)).unwrap_or_else(|| {
             self.slots.push((lock, mode));
             self.slots.len() - 1

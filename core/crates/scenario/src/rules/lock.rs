@@ -5,13 +5,11 @@
 
 use std::sync::Arc;
 
-use locklab_history::wire::hash_tag;
 use locklab_i18n::tr;
 use locklab_locks::{LockSpec, ParamError, ParamErrorKind, Params, Range};
 
-use super::limits::MAX_KEYS;
 use super::name;
-use crate::config::{Place, Problem, excerpt};
+use crate::config::{Problem, excerpt};
 use crate::ignored::is_unsupported;
 use crate::{LockSettings, Topology};
 
@@ -23,42 +21,6 @@ pub(crate) fn custom_name(kind: &str) -> Option<Problem> {
         return Some(problem.hint(tr!("choose a different name for a custom lock")));
     }
     name::check("kind", kind)
-}
-
-/// Checks a lock key, which may contain `{cell}`.
-pub(crate) fn key(key: &str) -> Option<Problem> {
-    // Remove the braces that are allowed: `{cell}` and one Redis Cluster hash tag.
-    let mut plain = key.replace("{cell}", "cell");
-    if hash_tag(plain.as_bytes()).is_some() {
-        plain = plain.replacen('{', "", 1).replacen('}', "", 1);
-    }
-    let is_valid = (1..=64).contains(&key.chars().count())
-        && !plain.contains(|letter: char| letter.is_whitespace() || letter.is_control() || "{}\"'".contains(letter));
-    if is_valid {
-        return None;
-    }
-    let allowed = tr!(
-        "1 to 64 characters without spaces or quotes, with braces only around a hash tag; `{{cell}}` expands to the client's cell"
-    );
-    Some(Problem::at_value("key", tr!("invalid key \"{given}\"", given = excerpt(key))).allowed(allowed))
-}
-
-/// Checks the list `keys`.
-pub(crate) fn key_list(keys: &[Arc<str>]) -> Vec<Problem> {
-    let mut problems = Vec::new();
-    if !(1..=MAX_KEYS).contains(&keys.len()) {
-        let allowed = tr!("1 to {max}", max = MAX_KEYS.to_string());
-        problems.push(Problem::at_key("keys", tr!("invalid number of keys")).allowed(allowed));
-    }
-    for (index, name) in keys.iter().enumerate().take(MAX_KEYS) {
-        let place = Place::Item("keys", index);
-        if let Some(problem) = key(name) {
-            problems.push(problem.at(place));
-        } else if keys[..index].contains(name) {
-            problems.push(Problem::new(tr!("duplicate key \"{given}\"", given = excerpt(name))).at(place));
-        }
-    }
-    problems
 }
 
 /// Checks that one of `locks` uses a key that `[servers]` or `[lock]` states. Reports name the settings that only the
@@ -105,7 +67,7 @@ pub(crate) fn common_params(settings: &LockSettings, lock: &LockSpec) -> Params 
     let mut settings = settings.clone();
     settings.use_defaults_of(lock);
     Params {
-        key: settings.keys.first().cloned().unwrap_or_else(|| Arc::from("lock")),
+        key: Arc::from(LockSettings::DEFAULT_KEY),
         ttl: settings.ttl,
         retry: settings.retry,
         backoff: settings.backoff,

@@ -9,6 +9,7 @@
 pub(crate) mod client;
 pub(crate) mod expect;
 pub(crate) mod fault;
+pub(crate) mod key;
 pub(crate) mod kind;
 pub(crate) mod limits;
 pub(crate) mod lock;

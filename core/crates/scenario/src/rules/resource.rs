@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use locklab_history::ResourceKind;
-use locklab_i18n::tr;
+use locklab_i18n::{Text, tr};
 
 use super::limits::{self, MAX_CELLS};
 use super::{kind, name};
@@ -62,6 +62,22 @@ pub(crate) fn settings(
         problems.push(problem.hint(hint));
     }
     problems
+}
+
+/// Checks that `belongs_to` names cells of the other `resources`: one, or one for each cell.
+pub(crate) fn parents(resource: &ResourceSettings, resources: &[ResourceSettings]) -> Option<Problem> {
+    if resource.belongs_to.len() > 1 && resource.belongs_to.len() != resource.cells.len() {
+        let problem = Problem::at_value("belongs_to", tr!("`belongs_to` and `cells` have different lengths"));
+        return Some(problem.allowed(tr!("one name, or one for each cell")));
+    }
+    let others = Vec::from_iter(cells(resources).map(|(name, _)| name).filter(|name| !resource.cells.contains(name)));
+    let unknown = resource.belongs_to.iter().find(|parent| !others.contains(parent))?;
+    let problem =
+        Problem::at_value("belongs_to", tr!("no other resource is called \"{given}\"", given = excerpt(unknown)));
+    Some(match others[..] {
+        [] => problem.hint(tr!("add a [[resource]] with that `name`")),
+        _ => problem.allowed(Text::list(others.into_iter().map(|name| &**name))),
+    })
 }
 
 /// Gives the new form of a guard that earlier versions had.

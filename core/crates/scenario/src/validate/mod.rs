@@ -13,7 +13,7 @@ use locklab_locks::LockSpec;
 
 use crate::config::Problem;
 use crate::rules::{self, limits};
-use crate::write::{KeySyntax, Setting};
+use crate::write::Setting;
 use crate::{ClientSettings, FaultKind, ResourceSettings, Scenario, Topology, Trigger};
 
 impl Scenario {
@@ -77,9 +77,10 @@ impl Scenario {
 
     fn validate_lock(&self, stated: &[&str], locks: &[&LockSpec]) -> Result<(), InvalidScenario> {
         let (section, topology) = (Section::Lock, self.servers.topology.as_ref());
-        match KeySyntax::new(self) {
-            KeySyntax::Template(key) => section.check(rules::lock::key(&key))?,
-            KeySyntax::List => section.check(rules::lock::key_list(&self.lock.keys))?,
+        let keys = Vec::from_iter(self.lock.keys.iter().map(ToString::to_string));
+        match &keys[..] {
+            [key] => section.check(rules::key::key(key, &self.resources))?,
+            _ => section.check(rules::key::list(&Vec::from_iter(keys.iter().map(String::as_str)), &self.resources))?,
         }
         section.check(stated.iter().find_map(|key| rules::lock::has_effect("lock", key, topology, locks)))?;
         section.check(locks.iter().flat_map(|lock| rules::lock::parameter_values(&self.lock, lock)))?;
@@ -103,6 +104,7 @@ impl Scenario {
             }
             let earlier = &self.resources[..index];
             section.check(rules::resource::settings(resource, earlier, self.servers.topology.as_ref()))?;
+            section.check(rules::resource::parents(resource, &self.resources))?;
             if resource.resolution != default.resolution {
                 section.check(rules::resource::stated_resolution(resource))?;
             }
@@ -143,6 +145,7 @@ impl Scenario {
             }
             section.check(rules::client::settings(client, client.amount != default.amount, &self.resources))?;
             section.check(rules::client::shared_operation(client, &self.clients[..index], &self.resources))?;
+            section.check(rules::key::same_in_each_run(client, &self.lock.keys))?;
             section.check(references::reactions(client))?;
         }
         Ok(())

@@ -5,7 +5,7 @@ use locklab_i18n::tr;
 
 use super::error::{InvalidScenario, Section};
 use crate::config::Problem;
-use crate::{ClientSettings, Fault, FaultKind, ResourceStore, Scenario, Topology, rules};
+use crate::{ClientSettings, Fault, FaultKind, KeyTemplate, ResourceStore, Scenario, Topology, rules};
 
 impl Scenario {
     /// Checks that the scenario has the parts that a run needs. Planning a run does this.
@@ -46,6 +46,9 @@ impl Scenario {
                 section.check(rules::steps::step(&client.steps[..position], *step, client.cell, &self.resources))?;
             }
             section.check(rules::client::job(client, &self.resources))?;
+        }
+        if !self.lock.keys.iter().all(KeyTemplate::is_literal) {
+            Section::TopLevel.check(rules::key::expanded_count(self.expanded_keys().len()))?;
         }
         Section::TopLevel.check(rules::client::standbys(&self.clients))?;
         for (index, fault) in self.faults.iter().enumerate() {

@@ -4,26 +4,26 @@ use locklab_application::Redelivery;
 use locklab_history::time::{Span, Time};
 use locklab_history::{CellId, ClientStep};
 
-use super::lock::{KeySyntax, time_limit};
+use super::lock::time_limit;
 use super::table::{Table, ToToml, keyword};
 use crate::parse::client::{ACQUIRE_REACTIONS, WRITE_REACTIONS};
 use crate::parse::steps::MODES;
 use crate::resources::has_work;
-use crate::{ClientSettings, Scenario};
+use crate::{ClientSettings, Placeholder, Scenario};
 
 /// Returns a table for each group of clients, with its name.
-pub(super) fn clients(scenario: &Scenario, keys: &KeySyntax) -> Vec<(String, Table)> {
+pub(super) fn clients(scenario: &Scenario) -> Vec<(String, Table)> {
     let tables = scenario.client_groups().into_iter().map(|(name, members)| {
         let mut table = Table::default();
         table.add("name", name);
         table.add_with_default("count", members.len(), 1);
-        add_settings(&mut table, &scenario.clients[members.start], scenario, keys);
+        add_settings(&mut table, &scenario.clients[members.start], scenario);
         (name.to_owned(), table)
     });
     tables.collect()
 }
 
-fn add_settings(table: &mut Table, client: &ClientSettings, scenario: &Scenario, keys: &KeySyntax) {
+fn add_settings(table: &mut Table, client: &ClientSettings, scenario: &Scenario) {
     let default = ClientSettings::default();
     table.add_some("process", client.process.as_ref());
     table.add_with_default("shares_token", client.shares_token, default.shares_token);
@@ -36,11 +36,12 @@ fn add_settings(table: &mut Table, client: &ClientSettings, scenario: &Scenario,
     let uses_own_cell =
         has_work(&scenario.resources) || client.steps.iter().any(|step| step.named_cell() != step.cell(client.cell));
     let omits_cell = client.cell == default.cell && (scenario.resources.len() == 1 || !uses_own_cell);
-    table.add_entry("cell", cell_name(scenario, client.cell), omits_cell);
+    let is_in_key = scenario.cells().count() > 1 && scenario.keys_of(client).any(|key| key.has(&Placeholder::OwnCell));
+    table.add_entry("cell", cell_name(scenario, client.cell), omits_cell && !is_in_key);
     table.add_with_default("amount", client.amount, default.amount);
     table.add_some("operation", client.operation.as_ref());
     table.add_keyword("mode", &MODES, client.mode(), default.mode());
-    add_steps(table, client, scenario, keys);
+    add_steps(table, client, scenario);
     table.add_with_default("skip_if_done", client.skip_if_done, default.skip_if_done);
     table.add_with_default("wait", time_limit(client.wait), time_limit(default.wait));
     // Write even a reaction that its key does not allow, so that the parser can reject it.
@@ -61,11 +62,11 @@ fn cell_name(scenario: &Scenario, cell: CellId) -> &str {
 }
 
 /// Adds `steps`. If the shorthand `work` can express them, it is added too, and the file omits `steps`.
-fn add_steps(table: &mut Table, client: &ClientSettings, scenario: &Scenario, keys: &KeySyntax) {
-    let has_one_lock = client.locks.len() == 1 && !matches!(keys, KeySyntax::List);
+fn add_steps(table: &mut Table, client: &ClientSettings, scenario: &Scenario) {
+    let has_one_lock = client.locks.len() == 1 && scenario.lock.keys.len() == 1;
     let shorthand = if has_one_lock { ClientStep::usual_work(&client.steps) } else { None };
     table.add_some("work", shorthand);
-    table.add_entry("steps", steps(client, scenario, keys), shorthand.is_some());
+    table.add_entry("steps", step_names(client, scenario), shorthand.is_some());
 }
 
 /// Formats the steps of one of the scenario's clients as a value for `--set NAME.steps`.
@@ -73,15 +74,10 @@ pub fn format_steps(client: &ClientSettings, scenario: &Scenario) -> String {
     step_names(client, scenario).to_toml().to_string()
 }
 
-/// Returns each step of one of the scenario's clients as a file has it.
+/// Returns each step of one of the scenario's clients as a file has it, as in `lock orders shared`. The key appears only
+/// if the scenario lists `keys`, and the mode only if it is not the client's.
 pub fn step_names(client: &ClientSettings, scenario: &Scenario) -> Vec<String> {
-    steps(client, scenario, &KeySyntax::new(scenario))
-}
-
-/// Formats each step, as in `lock orders shared`. The key appears only if the scenario lists `keys`, and the mode only
-/// if it is not the client's.
-fn steps(client: &ClientSettings, scenario: &Scenario, keys: &KeySyntax) -> Vec<String> {
-    let names_keys = matches!(keys, KeySyntax::List);
+    let names_keys = scenario.lock.keys.len() > 1;
     let format = |step: &ClientStep| {
         let slot = step.slot().and_then(|slot| client.locks.get(usize::from(slot)));
         let key =

@@ -14,7 +14,6 @@ mod table;
 pub use client::{format_steps, step_names};
 pub(super) use fault::fault_entries;
 pub use fault::{format_fault_time, format_faults};
-pub(super) use lock::KeySyntax;
 
 use std::fmt;
 
@@ -139,17 +138,16 @@ impl Document {
     pub fn new(scenario: &Scenario, running: Option<&LockSpec>) -> Document {
         let own_lock = scenario.lock.spec();
         let names = Names::from_scenario(scenario, running.or(own_lock.as_ref()));
-        let keys = KeySyntax::new(scenario);
         Document {
             root: root(scenario),
             servers: servers::servers(&scenario.servers),
             clocks: servers::clocks(&scenario.servers, &names),
-            lock: lock::lock(&scenario.lock, &keys),
+            lock: lock::lock(&scenario.lock),
             resources: scenario.resources.iter().map(|each| resource(each, scenario.resources.len() == 1)).collect(),
             third_party: third_party(scenario),
             network: servers::network(&scenario.network),
             links: servers::links(&scenario.network, &names),
-            clients: client::clients(scenario, &keys),
+            clients: client::clients(scenario),
             faults: scenario.faults.iter().map(|each| fault::fault(each, &names)).collect(),
             expectations: scenario.expectations.iter().map(expect::expectation).collect(),
         }
@@ -214,6 +212,10 @@ fn resource(resource: &ResourceSettings, is_only_one: bool) -> (String, Table) {
     match &resource.cells[..] {
         [name] if !is_only_one => table.add("name", name),
         _ => table.add_with_default("cells", &resource.cells, &default.cells),
+    }
+    match &resource.belongs_to[..] {
+        [parent] => table.add("belongs_to", parent),
+        _ => table.add_with_default("belongs_to", &resource.belongs_to, &default.belongs_to),
     }
     table.add_some(limits::bound(resource.kind).key, resource.bound);
     table.add_some("unit", resource.unit.as_ref());

@@ -54,9 +54,9 @@ impl<'a> Client<'a> {
 
     /// Returns a word such as `unlock`, followed by the lock's key if the client has several.
     pub fn on_slot(self, verb: Text, slot: u8) -> Text {
-        let locks = &self.worker().locks;
+        let locks = &self.settings().locks;
         let (lock, mode) = locks[usize::from(slot)];
-        let key = &*self.side.system.scenario.lock.keys[usize::from(lock.0)];
+        let key = self.side.system.scenario.lock.keys[usize::from(lock.0)].to_string();
         match mode {
             _ if locks.len() == 1 => verb,
             Mode::Shared => tr!("{verb} {key} as a reader", verb, key),

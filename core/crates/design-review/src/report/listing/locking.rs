@@ -127,11 +127,11 @@ fn settings(client: Client, ttl: Option<Span>) -> Vec<Text> {
     let system = client.side.system;
     let (lock, ttl) = (&system.scenario.lock, ttl.unwrap_or(system.ttl()));
     let mut settings = vec![Text::same(&*system.lock.name)];
-    if let [(key, mode)] = client.worker().locks[..] {
-        let key = &*lock.keys[usize::from(key.0)];
-        settings.extend((lock.keys.len() > 1).then(|| tr!("listing" => "key {key}", key)));
+    if let [(key, mode)] = client.settings().locks[..] {
+        settings.push(tr!("listing" => "key {key}", key = lock.keys[usize::from(key.0)].to_string()));
         settings.extend((mode == Mode::Shared).then(|| tr!("as a reader")));
     }
+    settings.extend(lock.sorts_keys.then(|| tr!("the keys in sorted order")));
     if client.side.plan.header.has_watchdog && system.lock.has_lease {
         settings.push(tr!("lease {ttl}, renewed while held", ttl));
     } else if system.lock.has_lease {

@@ -1,0 +1,124 @@
+//! Says which requests share a lock key, and which data the requests of a test shared.
+
+use locklab_edits::System;
+use locklab_edits::wording::{capitalized, join_with_and};
+use locklab_history::{CellId, ResourceKind};
+use locklab_i18n::{Text, tr};
+use locklab_scenario::{KeyTemplate, Placeholder, Scenario};
+
+use super::wording::paragraph;
+use crate::test_case::Rival;
+use crate::{Review, ReviewedSystem, Trial};
+
+/// Returns a clause for each key that a system takes, such as "all requests share the lock key `orders`".
+pub(super) fn key_scopes(system: &System) -> Vec<Text> {
+    let scenario = &system.scenario;
+    let is_taken = |key: &&KeyTemplate| scenario.clients.iter().any(|it| scenario.keys_of(it).any(|own| own == *key));
+    scenario
+        .lock
+        .keys
+        .iter()
+        .filter(|key| system.takes_lock() && is_taken(key))
+        .map(|key| key_scope(system, key))
+        .collect()
+}
+
+/// Returns [`key_scopes`] as sentences. A key that the file omits is the usual reason for a wrong "stay".
+pub(super) fn key_paragraph(system: &System, is_stated: bool) -> Text {
+    let sentences = key_scopes(system).into_iter().map(|clause| tr!("{result}.", result = capitalized(&clause)));
+    let written = system.updated_resources();
+    let example = written.first().filter(|_| system.takes_lock() && !is_stated && written.len() > 1).map(|data| {
+        let key = KeyTemplate::named_after(Placeholder::Cell(data.cells[0].clone())).to_string();
+        tr!("If yours is named after some of the data, say so, as in `key = \"{key}\"`.", key)
+    });
+    paragraph(sentences.chain(example))
+}
+
+/// Says how the cells of a trial's rival differ from the file's, as a clause.
+pub(super) fn shared_cells(file: &Scenario, trial: &Trial) -> Option<Text> {
+    let (holder, rival) = (trial.scenario.clients.first()?, trial.scenario.clients.get(1)?);
+    match trial.rival()? {
+        Rival::Neighbor { shared, known_as, .. } if shared != known_as => Some(tr!(
+            "{holder}'s {shared} is {rival}'s {known_as}",
+            holder = &holder.name,
+            shared = quoted(file, shared),
+            rival = &rival.name,
+            known_as = quoted(file, known_as)
+        )),
+        Rival::Neighbor { .. } => {
+            let theirs = trial.scenario.cells_of(rival);
+            let common = trial.scenario.cells_of(holder).into_iter().filter(|cell| theirs.contains(cell));
+            let name = join_with_and(common.map(|cell| quoted(&trial.scenario, cell)).collect());
+            Some(tr!("two requests have only {name} in common", name))
+        }
+        Rival::Swapped(one, other) => {
+            Some(tr!("two requests swap {one} and {other}", one = quoted(file, one), other = quoted(file, other)))
+        }
+        Rival::Peer(_) | Rival::Different | Rival::Repeat | Rival::Faster | Rival::Nobody => None,
+    }
+}
+
+/// Names `belongs_to` for each resource that a harmful test of `designs` shared without another one.
+pub(super) fn splits(review: &Review, designs: &[&ReviewedSystem]) -> Vec<Text> {
+    let mut sentences = Vec::new();
+    for design in designs {
+        let mut seen = Vec::new();
+        for finding in &design.findings {
+            for (harm, trial) in finding.harms.iter().filter(|(it, _)| review.criteria.matters(finding.condition, **it))
+            {
+                // Only the first test with a harm counts, because the ones that are closer to the file come before it.
+                let sentence = split(&design.system.scenario, trial).filter(|_| !seen.contains(&harm));
+                sentences.extend(sentence.filter(|sentence| !sentences.contains(sentence)));
+                seen.push(harm);
+            }
+        }
+    }
+    sentences
+}
+
+fn split(file: &Scenario, trial: &Trial) -> Option<Text> {
+    let Rival::Neighbor { shared, .. } = trial.rival()? else { return None };
+    let test = &trial.scenario;
+    let theirs = test.cells_of(&test.clients[1]);
+    let own = test.cells_of(&test.clients[0]).into_iter().find(|cell| {
+        let resource = test.resource_index(*cell);
+        let has_other_cell = theirs.iter().any(|other| test.resource_index(*other) == resource);
+        let is_other_data =
+            resource != file.resource_index(shared) && test.resources[resource].kind != ResourceKind::Job;
+        has_other_cell && is_other_data && !theirs.contains(cell)
+    })?;
+    Some(tr!(
+        "The tests let two requests share {shared} but use different {other}. If that cannot happen, add `belongs_to = \"{name}\"` to the resource {shared}.",
+        shared = quoted(file, shared),
+        other = quoted(test, own),
+        name = test.cell(own)?.0
+    ))
+}
+
+fn key_scope(system: &System, key: &KeyTemplate) -> Text {
+    let scenario = &system.scenario;
+    let conditions = key.placeholders().map(|placeholder| match placeholder {
+        Placeholder::OwnCell if scenario.cells().count() == 1 => quoted(scenario, CellId(0)),
+        Placeholder::OwnCell => tr!("a placeholder" => "cell"),
+        Placeholder::Cell(name) => Text::same(format!("`{name}`")),
+        Placeholder::Client => tr!("a placeholder" => "client"),
+        Placeholder::Operation => tr!("a placeholder" => "operation"),
+    });
+    let groups = scenario.client_groups();
+    let users =
+        groups.iter().filter(|(_, members)| scenario.keys_of(&scenario.clients[members.start]).any(|it| it == key));
+    let (names, text) = (Vec::from_iter(users.map(|(name, _)| *name)), key.to_string());
+    match key.is_literal() {
+        true if names.len() == groups.len() => tr!("all requests share the one lock key `{key}`", key = text),
+        true => tr!("all requests of {names} share the one lock key `{key}`", names, key = text),
+        false => tr!(
+            "requests share the lock key `{key}` only if they have the same {conditions}",
+            key = text,
+            conditions = join_with_and(conditions.collect())
+        ),
+    }
+}
+
+fn quoted(scenario: &Scenario, cell: CellId) -> Text {
+    Text::same(format!("`{}`", scenario.cell(cell).expect("a test's cells exist").0))
+}

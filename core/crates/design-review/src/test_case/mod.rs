@@ -1,0 +1,75 @@
+//! Makes the tests of a design review from the user's file. Nothing else decides who competes, and for which data.
+//!
+//! # The contract
+//!
+//! A test may differ from the file only in these ways:
+//!
+//! 1. **It may add requests.** Each [`Role`] is in turn the *holder*, which suffers the faults, and meets each of its
+//!    [`Rival`]s. An added request has the steps and settings of one of the file's clients.
+//! 2. **It may make requests faster**, and a `Workload` then chooses their times and faults.
+//! 3. **It may start from less stock, funds or room for rows**, but only from an amount that repeating the file's
+//!    operations can reach. See `supply`.
+//!
+//! It keeps everything else:
+//!
+//! - **Threads stay threads**, with their tokens. A thread also meets a rival in a second process.
+//! - **Operations keep their identities.** One is repeated only if it is a job, if a queue delivers it, or if the file
+//!   has two requests for it. A job's record and its operation go together.
+//! - **A key means what its placeholders say.** A request with other cells takes the keys of those cells.
+//!
+//! Two requests may share any one cell and no other, in any of the roles that the cells of its resource have. The one
+//! exception is stated with `belongs_to`. Nothing is concluded from names, kinds or equal numbers.
+
+mod rival;
+pub(crate) use rival::{Pairing, Rival, has_one_operation};
+
+mod shape;
+mod sharing;
+
+mod supply;
+pub(crate) use supply::{Scarce, with_room};
+
+use locklab_edits::System;
+use locklab_edits::role::Role;
+use locklab_scenario::{ClientSettings, Scenario};
+
+use self::shape::Shape;
+
+/// Who competes in a test, and for what. It has no start times or faults yet.
+#[derive(Clone, Debug)]
+pub(crate) struct TestCase {
+    pub id: TestId,
+    /// The holder is its first client, and the rival, if there is one, its second.
+    pub scenario: Scenario,
+    /// Another request like the rival, for the faults that need three to do harm.
+    pub third: Option<ClientSettings>,
+    /// Whether an earlier test is the same, with holder and rival exchanged.
+    pub is_mirrored: bool,
+}
+
+/// Identifies the same test in different designs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct TestId {
+    pub pairing: Pairing,
+    pub scarce: Scarce,
+}
+
+/// Returns the tests of a system with these roles, starting with those that are closest to the file.
+///
+/// Equivalent tests are returned only once: two buyers of item 1 would test the same as two buyers of item 2.
+pub(crate) fn test_cases(system: &System, roles: &[Role]) -> Vec<TestCase> {
+    let (mut cases, mut shapes) = (Vec::new(), Vec::new());
+    for pairing in Pairing::all(system, roles) {
+        let Some(scenario) = pairing.scenario(system, roles) else { continue };
+        let [shape, mirrored] = Shape::in_both_orders(&scenario, system.takes_lock());
+        if shapes.contains(&shape) {
+            continue;
+        }
+        let (is_mirrored, third) = (shapes.contains(&mirrored), rival::third(&scenario));
+        shapes.push(shape);
+        for (scarce, scenario) in supply::supplies(system, &scenario) {
+            cases.push(TestCase { id: TestId { pairing, scarce }, scenario, third: third.clone(), is_mirrored });
+        }
+    }
+    cases
+}

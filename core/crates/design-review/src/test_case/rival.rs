@@ -1,0 +1,189 @@
+//! Chooses who meets whom.
+//!
+//! A copy of the holder is not enough as a rival: it finishes the job of a holder that crashes, never overtakes it, and
+//! never brings another user to the same stock.
+
+use locklab_application::RedeliveryTiming;
+use locklab_edits::role::{Role, free_name, scenario_with};
+use locklab_edits::{System, work_time};
+use locklab_history::CellId;
+use locklab_history::time::Span;
+use locklab_history::wire::ClientId;
+use locklab_scenario::{ClientSettings, KeyTemplate, Placeholder, Scenario};
+
+use super::sharing::{Sharing, other_name, rename_in_keys};
+
+/// How many times faster than the holder a [`Rival::Faster`] works.
+const SPEED_UP: u64 = 10;
+
+/// The request that competes with the holder.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Rival {
+    /// Another kind of client, with the cells and the operation that it has in the file.
+    Peer(ClientId),
+    /// The same steps for a different operation on the same data.
+    Different,
+    /// A second request for the holder's own operation.
+    Repeat,
+    /// Like `Different` or, if operations share no data, like `Repeat`, but with much less work.
+    Faster,
+    /// Nobody, so nobody finishes what the holder leaves.
+    Nobody,
+    /// A different operation of this `role`, for which the holder's cell `shared` is the cell that its steps call
+    /// `known_as`. Its other cells are its own: two buyers share a stock, but not the wallet whose lock would keep them
+    /// apart.
+    Neighbor { role: ClientId, shared: CellId, known_as: CellId },
+    /// The same steps for a different operation, with two cells of one resource exchanged: a transfer back.
+    Swapped(CellId, CellId),
+}
+
+/// A holder and its rival. Edits keep the ids of the clients and cells, so it means the same in every design.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Pairing {
+    pub holder: ClientId,
+    pub rival: Rival,
+    /// Whether the rival runs in a second process, although the file makes it a thread of the holder's.
+    pub has_second_process: bool,
+}
+
+impl Pairing {
+    /// Lists all pairings, including those that have no [scenario](Pairing::scenario).
+    pub(super) fn all(system: &System, roles: &[Role]) -> Vec<Pairing> {
+        let peers = roles.iter().map(|role| Rival::Peer(role.id));
+        let on_same_data = peers.chain([Rival::Different, Rival::Repeat, Rival::Faster, Rival::Nobody]);
+        let mut pairs =
+            Vec::from_iter(on_same_data.flat_map(|rival| roles.iter().map(move |holder| (holder.id, rival))));
+        for holder in roles {
+            let neighbors = roles.iter().flat_map(|role| neighbors(&system.scenario, holder, role));
+            pairs.extend(neighbors.chain(swaps(&system.scenario, holder)).map(|rival| (holder.id, rival)));
+        }
+        let in_processes =
+            |(holder, rival)| [false, true].map(|has_second_process| Pairing { holder, rival, has_second_process });
+        pairs.into_iter().flat_map(in_processes).collect()
+    }
+
+    /// Returns the scenario of the two requests, or `None` if the system cannot have such a rival.
+    pub(super) fn scenario(self, system: &System, roles: &[Role]) -> Option<Scenario> {
+        let role = |id: ClientId| roles.iter().find(|role| role.id == id);
+        let (file, holder) = (&system.scenario, role(self.holder)?);
+        let mut scenario = match self.rival {
+            Rival::Peer(id) => {
+                let peer = role(id).filter(|peer| id != holder.id && competes(file, holder, peer))?;
+                scenario_with(system, &[holder, peer])
+            }
+            Rival::Different => different(system, holder, holder, &Sharing::all(file, &holder.client)?),
+            Rival::Repeat => repeat(system, holder, holder)?,
+            Rival::Faster => faster(system, holder)?,
+            Rival::Nobody => {
+                return (holder.has_effects() && !self.has_second_process).then(|| holder.scenario_alone(system));
+            }
+            Rival::Neighbor { role: id, shared, known_as } => {
+                different(system, holder, role(id)?, &Sharing::only(file, &[(known_as, shared)])?)
+            }
+            Rival::Swapped(one, other) => {
+                different(system, holder, holder, &Sharing::only(file, &[(one, other), (other, one)])?)
+            }
+        };
+        if self.has_second_process {
+            let [holder, rival] = &mut scenario.clients[..] else { unreachable!("there is a rival") };
+            let process = holder.process.as_ref().filter(|_| holder.process == rival.process)?;
+            rival.process = Some(other_name(process, |name| **process == *name));
+        }
+        // A visibility timeout needs a worker for each delivery. Beside a rival, `Repeat` stands in for those.
+        let queues = scenario.clients.iter_mut().filter_map(|client| client.redelivery.as_mut());
+        queues.for_each(|queue| queue.timing = RedeliveryTiming::AfterFailure);
+        Some(scenario)
+    }
+}
+
+/// Returns whether all clients of a scenario ask for the same operation.
+pub(crate) fn has_one_operation(scenario: &Scenario) -> bool {
+    let operation = |client: &ClientSettings| (scenario.job_of(client), client.operation_name().cloned());
+    scenario
+        .clients
+        .windows(2)
+        .all(|pair| operation(&pair[0]) == operation(&pair[1]) && operation(&pair[0]) != (None, None))
+}
+
+/// Returns one more request like the rival. It has an operation of its own, unless the rival's is one that repeats.
+pub(super) fn third(scenario: &Scenario) -> Option<ClientSettings> {
+    let mut third = ClientSettings { name: free_name(scenario, [], "third"), ..scenario.clients.get(1)?.clone() };
+    if scenario.job_of(&third).is_none() && !has_one_operation(scenario) {
+        give_own_operation(&mut third);
+    }
+    Some(third)
+}
+
+/// Returns whether two roles share data or keys. For a role with effects, one key is tested against its own kind,
+/// unless it gives up a job because the other has that key.
+fn competes(file: &Scenario, holder: &Role, peer: &Role) -> bool {
+    let expanded = file.with_expanded_keys();
+    let [own_keys, their_keys] = [holder, peer].map(|role| &expanded.clients[usize::from(role.id.0)].locks);
+    let keys = own_keys.iter().filter(|(key, _)| their_keys.iter().any(|(theirs, _)| theirs == key));
+    let may_lose_job = holder.client.wait.is_some() && file.job_of(&holder.client).is_some();
+    let their_cells = file.cells_of(&peer.client);
+    keys.count() > usize::from(holder.has_effects() && !may_lose_job)
+        || file.cells_of(&holder.client).iter().any(|cell| their_cells.contains(cell))
+}
+
+/// Returns a neighbor for each way in which a request of `role` can share one cell that either of them updates.
+fn neighbors(file: &Scenario, holder: &Role, role: &Role) -> Vec<Rival> {
+    let mut neighbors = Vec::new();
+    for shared in file.cells_of(&holder.client) {
+        for known_as in file.cells_of(&role.client) {
+            if file.updates(&holder.client, shared) || file.updates(&role.client, known_as) {
+                neighbors.push(Rival::Neighbor { role: role.id, shared, known_as });
+            }
+        }
+    }
+    neighbors
+}
+
+fn swaps(file: &Scenario, holder: &Role) -> Vec<Rival> {
+    let cells = file.cells_of(&holder.client);
+    let pairs =
+        cells.iter().enumerate().flat_map(|(index, one)| cells[..index].iter().map(move |other| (*other, *one)));
+    pairs.map(|(one, other)| Rival::Swapped(one, other)).collect()
+}
+
+fn different(system: &System, holder: &Role, rival: &Role, sharing: &Sharing) -> Scenario {
+    let mut scenario = scenario_with(system, &[holder, rival]);
+    sharing.apply_to_rival(&mut scenario);
+    give_own_operation(&mut scenario.clients[1]);
+    scenario
+}
+
+/// A client without an `operation` has its own already, or that of its job's record.
+fn give_own_operation(client: &mut ClientSettings) {
+    client.operation = client.operation.as_ref().map(|_| ClientSettings::OWN_OPERATION.into());
+}
+
+/// An operation can come twice if it is a job, if the file has two requests for it, or if a queue delivers it.
+fn repeat(system: &System, holder: &Role, rival: &Role) -> Option<Scenario> {
+    let (file, client) = (&system.scenario, &holder.client);
+    let name = client.operation_name();
+    let is_declared = name.is_some() && file.clients.iter().filter(|other| other.operation_name() == name).count() > 1;
+    let is_job = file.job_of(client).is_some();
+    let is_redelivery = !is_job && !is_declared;
+    if is_redelivery && (client.redelivery.is_none() || !holder.has_effects()) {
+        return None;
+    }
+    let mut scenario = scenario_with(system, &[holder, rival]);
+    let name = name.cloned().or_else(|| (!is_job).then(|| client.name.clone()));
+    scenario.clients.iter_mut().for_each(|client| client.operation.clone_from(&name));
+    if is_redelivery {
+        rename_in_keys(&mut scenario, |it| (*it == Placeholder::Client).then(|| KeyTemplate::literal(&client.name)));
+    }
+    Some(scenario)
+}
+
+fn faster(system: &System, holder: &Role) -> Option<Scenario> {
+    if work_time(&holder.client) == Span::ZERO {
+        return None;
+    }
+    let fast = holder.with_work(|span| Span(span.0.div_ceil(SPEED_UP)));
+    match Sharing::all(&system.scenario, &holder.client) {
+        Some(sharing) => Some(different(system, holder, &fast, &sharing)),
+        None => repeat(system, holder, &fast),
+    }
+}

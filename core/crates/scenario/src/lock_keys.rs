@@ -1,0 +1,103 @@
+//! Works out which lock keys each client of a scenario takes.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use locklab_history::wire::LockId;
+use locklab_history::{CellId, ClientStep};
+
+use crate::{ClientSettings, KeyTemplate, Placeholder, Scenario};
+
+impl Scenario {
+    /// Returns the scenario as it runs: its keys are [those that the servers see](Scenario::expanded_keys), and its
+    /// clients have sorted them if `sort_keys` says so.
+    ///
+    /// # Panics
+    /// May panic unless the scenario [can run](Scenario::check_runnable).
+    pub fn with_expanded_keys(&self) -> Cow<'_, Scenario> {
+        let keys = self.expanded_keys();
+        let literal: Vec<KeyTemplate> = keys.iter().map(|key| KeyTemplate::literal(key)).collect();
+        if literal == self.lock.keys && !self.lock.sorts_keys {
+            return Cow::Borrowed(self);
+        }
+        let mut expanded = self.clone();
+        for (client, original) in expanded.clients.iter_mut().zip(&self.clients) {
+            for (lock, _) in &mut client.locks {
+                let key = self.expand(&self.lock.keys[usize::from(lock.0)], original);
+                *lock = LockId(keys.iter().position(|known| **known == key).expect("every key is listed") as u8);
+            }
+            if self.lock.sorts_keys {
+                sort_acquires(client);
+            }
+        }
+        expanded.lock.keys = literal;
+        Cow::Owned(expanded)
+    }
+
+    /// Returns each key that the servers see, in the order of [`LockSettings::keys`](crate::LockSettings::keys) and then
+    /// of the clients. A key that nobody takes is listed as the first client would take it.
+    pub fn expanded_keys(&self) -> Vec<Arc<str>> {
+        let mut keys: Vec<Arc<str>> = Vec::new();
+        for (id, template) in (0..=u8::MAX).map(LockId).zip(&self.lock.keys) {
+            let mut users =
+                Vec::from_iter(self.clients.iter().filter(|it| it.locks.iter().any(|(lock, _)| *lock == id)));
+            if users.is_empty() {
+                users.extend(self.clients.first());
+            }
+            for key in users.into_iter().map(|client| Arc::from(self.expand(template, client))) {
+                if !keys.contains(&key) {
+                    keys.push(key);
+                }
+            }
+        }
+        keys
+    }
+
+    /// Iterates over the keys that a client's steps use, as the scenario writes them.
+    pub fn keys_of<'a>(&'a self, client: &'a ClientSettings) -> impl Iterator<Item = &'a KeyTemplate> {
+        client.keys_in(&self.lock.keys)
+    }
+
+    /// Iterates over the cells after which a key of this client is named.
+    pub fn cells_in_key(&self, key: &KeyTemplate, client: &ClientSettings) -> impl Iterator<Item = CellId> {
+        key.placeholders().filter_map(|placeholder| match placeholder {
+            Placeholder::OwnCell => Some(client.cell),
+            Placeholder::Cell(name) => self.cell_named(name),
+            Placeholder::Client | Placeholder::Operation => None,
+        })
+    }
+
+    fn expand(&self, key: &KeyTemplate, client: &ClientSettings) -> String {
+        let name_of = |cell: CellId| self.cell(cell).map(|(name, _)| name);
+        key.expand(|placeholder| {
+            let name = match placeholder {
+                Placeholder::OwnCell => name_of(client.cell),
+                Placeholder::Cell(name) => Some(name),
+                Placeholder::Client => None,
+                Placeholder::Operation => client.operation_name().or_else(|| name_of(self.job_of(client)?)),
+            };
+            name.unwrap_or(&client.name)
+        })
+    }
+}
+
+impl ClientSettings {
+    /// Iterates over those of a scenario's `keys` that the steps use.
+    pub(crate) fn keys_in<'a>(&'a self, keys: &'a [KeyTemplate]) -> impl Iterator<Item = &'a KeyTemplate> {
+        let used = (0..).zip(&self.locks).filter(|(slot, _)| self.steps.iter().any(|step| step.slot() == Some(*slot)));
+        used.filter_map(|(_, (lock, _))| keys.get(usize::from(lock.0)))
+    }
+}
+
+/// Sorts by key the `lock` steps that have only work between them.
+///
+/// `lock b, 10ms, lock a, read` becomes `lock a, 10ms, lock b, read`.
+fn sort_acquires(client: &mut ClientSettings) {
+    let ClientSettings { steps, locks, .. } = client;
+    for stretch in steps.split_mut(|step| !matches!(step, ClientStep::Lock { .. } | ClientStep::Work(_))) {
+        let places = Vec::from_iter(stretch.iter_mut().filter(|step| step.slot().is_some()));
+        let mut sorted: Vec<ClientStep> = places.iter().map(|step| **step).collect();
+        sorted.sort_by_key(|step| step.slot().map(|slot| locks[usize::from(slot)].0.0));
+        places.into_iter().zip(sorted).for_each(|(place, step)| *place = step);
+    }
+}

@@ -1,0 +1,104 @@
+//! The rules of lock keys. A key must say which requests share it, so a placeholder that could mean two things is an
+//! error.
+
+use std::collections::BTreeSet;
+
+use locklab_history::CellId;
+use locklab_history::wire::hash_tag;
+use locklab_i18n::{Text, tr};
+
+use super::limits::{MAX_EXPANDED_KEYS, MAX_KEYS};
+use crate::config::{Place, Problem, excerpt};
+use crate::resources::cells;
+use crate::{ClientSettings, KeyTemplate, Placeholder, ResourceSettings};
+
+/// Checks the text of a key.
+pub(crate) fn key(text: &str, resources: &[ResourceSettings]) -> Option<Problem> {
+    let Some(key) = KeyTemplate::parse(text).filter(|key| has_valid_characters(text, key)) else {
+        let allowed = tr!(
+            "1 to 64 characters without spaces or quotes, with placeholders such as `{{cell}}` and at most one hash tag, written `{{{{tag}}}}`"
+        );
+        return Some(Problem::at_value("key", tr!("invalid key \"{given}\"", given = excerpt(text))).allowed(allowed));
+    };
+    key.placeholders().find_map(|it| placeholder(it, resources))
+}
+
+/// Checks the list `keys`.
+pub(crate) fn list(keys: &[&str], resources: &[ResourceSettings]) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    if !(1..=MAX_KEYS).contains(&keys.len()) {
+        let allowed = tr!("1 to {max}", max = MAX_KEYS.to_string());
+        problems.push(Problem::at_key("keys", tr!("invalid number of keys")).allowed(allowed));
+    }
+    for (index, name) in keys.iter().enumerate().take(MAX_KEYS) {
+        let place = Place::Item("keys", index);
+        if let Some(problem) = key(name, resources) {
+            problems.push(problem.at(place));
+        } else if keys[..index].contains(name) {
+            problems.push(Problem::new(tr!("duplicate key \"{given}\"", given = excerpt(name))).at(place));
+        }
+    }
+    problems
+}
+
+/// Checks the number of keys that the placeholders give.
+pub(crate) fn expanded_count(count: usize) -> Option<Problem> {
+    (count > MAX_EXPANDED_KEYS).then(|| {
+        Problem::at_key("lock", tr!("the clients have too many different lock keys"))
+            .allowed(tr!("at most {max}", max = MAX_EXPANDED_KEYS.to_string()))
+    })
+}
+
+/// Returns the cell that `{cell}` means for a client that does not state its `cell`: the only one that it uses.
+pub(crate) fn own_cell(client: &ClientSettings, resources: &[ResourceSettings]) -> Result<CellId, Problem> {
+    let used = Vec::from_iter(BTreeSet::from_iter(client.cells()));
+    let name = |cell: CellId| cells(resources).nth(cell.0.into()).map_or("", |(name, _)| name);
+    match used[..] {
+        [only] => Ok(only),
+        [] if resources.len() == 1 => Ok(client.cell),
+        _ => Err(Problem::new(tr!("the lock key has `{{cell}}`, but this client has no single cell of its own")).hint(
+            tr!(
+                "name a cell in the key, as in `{{{name}}}`, or give the client `cell = \"{name}\"`",
+                name = name(used.first().copied().unwrap_or_default())
+            ),
+        )),
+    }
+}
+
+/// Checks that a client's `keys` stay the same for all of its runs.
+pub(crate) fn same_in_each_run(client: &ClientSettings, keys: &[KeyTemplate]) -> Option<Problem> {
+    (client.runs > 1 && client.keys_in(keys).any(|key| key.has(&Placeholder::Operation))).then(|| {
+        Problem::at_key("runs", tr!("the lock key has `{{operation}}`, but each run is another operation"))
+            .hint(tr!("write a client for each operation; if all runs share the key, remove the placeholder"))
+    })
+}
+
+fn has_valid_characters(text: &str, key: &KeyTemplate) -> bool {
+    let mut plain = key.expand(|_| "name");
+    if hash_tag(plain.as_bytes()).is_some() {
+        plain = plain.replacen('{', "", 1).replacen('}', "", 1);
+    }
+    (1..=64).contains(&text.chars().count())
+        && !plain.contains(|letter: char| letter.is_whitespace() || letter.is_control() || "{}\"'".contains(letter))
+}
+
+fn placeholder(placeholder: &Placeholder, resources: &[ResourceSettings]) -> Option<Problem> {
+    let names_cell = cells(resources).any(|(name, _)| **name == *placeholder.name());
+    let given = excerpt(&placeholder.to_string());
+    match (placeholder, names_cell) {
+        (Placeholder::Cell(name), false) => {
+            let of_cells = cells(resources).map(|(name, _)| Placeholder::Cell(name.clone()));
+            let known = of_cells.chain(Placeholder::RESERVED).map(|known| known.to_string());
+            let problem = Problem::at_value("key", tr!("unknown placeholder `{given}` in the lock key", given));
+            Some(problem.allowed(Text::list(known)).hint(tr!(
+                "name the key after the data that it stands for; a Redis hash tag is written `{{{{{name}}}}}`",
+                name = excerpt(name)
+            )))
+        }
+        (Placeholder::OwnCell | Placeholder::Client | Placeholder::Operation, true) => {
+            let problem = Problem::at_value("key", tr!("`{given}` is both a placeholder and a cell's name", given));
+            Some(problem.hint(tr!("give the cell another name")))
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,132 @@
+//! The contract of a design review's tests: they add requests, and guess nothing.
+
+use locklab_core::api::RunSpec;
+use locklab_core::compare::FailureMode;
+use locklab_core::design_review::{Budget, Condition, DesignRequest, MeasuredSystem, Recommendation, review_design};
+use locklab_core::edits::DesignChange;
+use locklab_core::scenario::{Scenario, set};
+
+use crate::design_search::{assert_edits, best_under, design, file, system};
+
+/// Returns the design in a file, with overrides that are separated by " ; ".
+fn edited(name: &str, settings: &str) -> Scenario {
+    let settings = settings.split(" ; ").filter(|setting| !setting.is_empty());
+    Scenario::parse(name, &settings.fold(file(name), |text, setting| set(&text, setting).unwrap())).unwrap()
+}
+
+fn is_harmed_without_fault(scenario: &Scenario) -> bool {
+    !MeasuredSystem::new(system(scenario)).unwrap().evaluate(Condition::NoFault).harms.is_empty()
+}
+
+fn recommendation(scenario: &Scenario) -> Recommendation {
+    let (only, budget) = (vec![FailureMode::CommandDelete], Budget { states_per_fault: 300, ..Budget::default() });
+    review_design(&DesignRequest { only, budget, ..DesignRequest::new(RunSpec::from(scenario)) })
+        .unwrap()
+        .recommendation
+}
+
+#[test]
+fn only_what_a_file_states_keeps_requests_apart() {
+    for (name, settings, is_harmed) in [
+        ("key-name-changes-diagnosis", "", false),
+        ("key-name-changes-diagnosis", "lock.key=payouts-lock", false),
+        ("key-name-changes-diagnosis", "lock.key=lock:{operation}", true),
+        ("key-per-user", "", true),
+        ("key-per-user", "lock.key=lock:{stock}", false),
+        ("lock-own-wallet", "", true),
+        ("lock-own-wallet", "resource.bookings.belongs_to=wallet", false),
+        ("stock-below-row-limit", "", true),
+        ("stock-below-row-limit", "resource.seats.initial=10", true),
+        ("stock-below-row-limit", "resource.bookings.belongs_to=seats", false),
+        ("stock-below-row-limit", "resource.bookings.belongs_to=seats ; resource.seats.initial=10", false),
+        ("stock-below-row-limit", "resource.bookings.belongs_to=seats ; resource.seats.initial=11", true),
+        ("invented-repeat", "", false),
+    ] {
+        assert_eq!(is_harmed_without_fault(&edited(name, settings)), is_harmed, "{name} with {settings}");
+    }
+}
+
+#[test]
+fn one_requests_payer_is_anothers_payee() {
+    let transfer = |steps: &str, lock: &str| edited("transfer", &format!("A.steps=[{steps}] ; {lock}"));
+    let in_transaction = "'begin','atomic payer amount=-30','read payee','50ms','write payee amount=30','commit'";
+    assert!(is_harmed_without_fault(&transfer(in_transaction, "")));
+    // The payee's key keeps out other credits, but not a debit by the payee.
+    let credit_under_lock = "'lock','atomic payer amount=-30','read payee','50ms','write payee amount=30','unlock'";
+    assert!(is_harmed_without_fault(&transfer(credit_under_lock, "lock.kind=watchdog ; lock.key=lock:{payee}")));
+    assert!(!is_harmed_without_fault(&transfer(credit_under_lock, "lock.kind=watchdog ; lock.key=transfers")));
+}
+
+#[test]
+fn a_transfer_back_deadlocks_unless_the_keys_are_sorted() {
+    let steps = "'lock {payer}','10ms','lock {payee}','begin','atomic payer amount=-30','atomic payee amount=30','commit',\
+        'unlock {payee}','unlock {payer}'";
+    let transfer =
+        edited("transfer", &format!("lock.kind=watchdog ; lock.keys=['{{payer}}','{{payee}}'] ; A.steps=[{steps}]"));
+    let sorted = system(&transfer).with([&DesignChange::LockOrder]).scenario;
+    assert!(is_harmed_without_fault(&transfer) && sorted.lock.sorts_keys && !is_harmed_without_fault(&sorted));
+}
+
+#[test]
+fn threads_stay_threads_whenever_they_start() {
+    assert!(is_harmed_without_fault(&edited("threads-become-processes", "")));
+    assert!(!is_harmed_without_fault(&edited("threads-become-processes", "process=")));
+}
+
+#[test]
+fn a_crash_of_two_threads_leaves_no_lock_stuck() {
+    let threads = MeasuredSystem::new(system(&edited("threads-become-processes", "token=unique"))).unwrap();
+    assert!(threads.evaluate(Condition::Mode(FailureMode::CrashHolding)).harms.is_empty());
+}
+
+#[test]
+fn a_restart_does_not_repeat_an_operation_that_nothing_delivers_again() {
+    let (best, passes) = best_under(&edited("invented-repeat", ""), &[FailureMode::CrashHolding]);
+    assert!(passes && best.changes.is_empty());
+}
+
+#[test]
+fn a_balance_is_tested_only_at_amounts_that_its_operations_reach() {
+    // The fee is refused after the debit only if the balance is not a multiple of 11.
+    let debits = |initial: i64, deposit: &str| {
+        let settings = format!("lock.kind=none ; resource.kind=ledger ; resource.minimum=0 ; initial={initial}");
+        let other = format!("B.steps=['{deposit}']");
+        design("begin, atomic amount=-10, commit, atomic amount=-1", &[&settings, "stored_in=postgresql", &other])
+    };
+    let starts = |scenario: &Scenario| {
+        let finding = MeasuredSystem::new(system(scenario)).unwrap().evaluate(Condition::NoFault);
+        Vec::from_iter(finding.harms.values().map(|trial| trial.scenario.resources[0].initial))
+    };
+    assert_eq!(starts(&debits(110, "read")), [0; 0]);
+    assert_eq!(starts(&debits(120, "read")), [21]);
+    assert_eq!(starts(&debits(110, "atomic amount=1")), [21]);
+}
+
+#[test]
+fn the_parent_row_edit_states_what_it_relies_on() {
+    let design = system(&edited("lock-own-wallet", "")).with([&DesignChange::LockParent]).scenario;
+    assert!(design.to_toml().contains("belongs_to = \"parent\"") && !is_harmed_without_fault(&design));
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn a_report_says_who_shares_a_key_and_which_resources_it_split() {
+    let stay = recommendation(&edited("key-per-user", "lock.key=lock:{stock}"));
+    assert_eq!(
+        stay.reasons[0].english(),
+        "Requests share the lock key `lock:{stock}` only if they have the same `stock`."
+    );
+    let split = recommendation(&edited("stock-below-row-limit", ""));
+    assert!(split.reasons.iter().any(|reason| reason.english().contains("`belongs_to = \"seats\"`")), "{split:?}");
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn designs_with_several_cells_get_their_cures() {
+    assert_edits([
+        (edited("transfer", ""), "atomic transaction"),
+        (edited("lock-own-wallet", ""), "lock-parent"),
+        (edited("key-per-user", ""), "same-lock"),
+        (edited("stock-below-row-limit", "resource.bookings.belongs_to=seats"), ""),
+    ]);
+}

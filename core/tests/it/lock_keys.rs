@@ -1,0 +1,84 @@
+//! The placeholders of a lock key, which say which requests share it.
+
+use locklab_core::checker::{Property, check};
+use locklab_core::scenario::Scenario;
+use locklab_core::simulator::Plan;
+
+use crate::support;
+
+const SHOP: &str = "
+    title = 'Shop'
+    lock = { kind = 'watchdog', KEY }
+    resource = [{ name = 'stock', kind = 'stock', initial = 5 }, { cells = ['ann', 'bob'], kind = 'ledger' }]
+    client = [
+        { name = 'A', cell = 'ann', operation = 'order-1', steps = ['lock', 'atomic', 'atomic stock', 'unlock'] },
+        { name = 'B', steps = ['lock', 'atomic bob', 'unlock'] },
+    ]";
+
+fn shop(key: &str) -> String {
+    SHOP.replace("KEY", &format!("key = '{key}'"))
+}
+
+fn keys_of_clients(scenario: &Scenario) -> Vec<String> {
+    let plan = Plan::new(scenario, &scenario.lock.spec().unwrap()).unwrap();
+    plan.clients.iter().map(|client| plan.params[usize::from(client.worker.locks[0].0.0)].key.to_string()).collect()
+}
+
+fn error(text: &str) -> String {
+    Scenario::parse("test", text).unwrap_err().render(locklab_core::i18n::Language::English)
+}
+
+#[test]
+fn each_placeholder_is_expanded_and_survives_being_written() {
+    for (key, expected) in [
+        ("lock:order-1", ["lock:order-1", "lock:order-1"]),
+        ("lock:{stock}", ["lock:stock", "lock:stock"]),
+        ("lock:{cell}", ["lock:ann", "lock:bob"]),
+        ("user:{client}", ["user:A", "user:B"]),
+        ("{{shop}}:{operation}", ["{shop}:order-1", "{shop}:B"]),
+        ("{{{cell}}}", ["{ann}", "{bob}"]),
+    ] {
+        let scenario = support::scenario("test", &shop(key));
+        assert_eq!(keys_of_clients(&scenario), expected, "{key}");
+        assert_eq!(Scenario::parse("test", &scenario.to_toml()), Ok(scenario), "{key}");
+    }
+}
+
+#[test]
+fn the_worker_that_gets_a_redelivery_has_the_key_of_its_client() {
+    let text = shop("user:{client}").replace("name = 'B',", "name = 'B', visibility_timeout = '1s', deliveries = 2,");
+    assert_eq!(keys_of_clients(&support::scenario("test", &text)), ["user:A", "user:B", "user:B"]);
+}
+
+#[test]
+fn a_key_that_does_not_say_who_shares_it_is_an_error() {
+    for (text, expected) in [
+        (shop("user:{userId}"), "{stock}, {ann}, {bob}, {cell}, {client}, {operation}"),
+        (shop("user:{userId}"), "`{{userId}}`"),
+        (shop("user:{client"), "invalid key"),
+        (shop("{cell}").replace("'atomic bob'", "'atomic bob', 'atomic stock'"), "no single cell"),
+        (shop("{client}").replace("bob", "client"), "both a placeholder and a cell's name"),
+        (shop("{operation}").replace("name = 'B',", "name = 'B', runs = 2,"), "each run is another operation"),
+        (shop("lock").replace("initial = 5", "belongs_to = 'shop'"), "ann, bob"),
+        (shop("lock").replace("initial = 5", "belongs_to = ['ann', 'bob']"), "different lengths"),
+    ] {
+        assert!(error(&text).contains(expected), "{}", error(&text));
+    }
+}
+
+#[test]
+fn sorted_keys_cannot_deadlock() {
+    let opposite = "
+        title = 'Transfers'
+        time_limit = '1m'
+        lock = { kind = 'watchdog', keys = ['{ann}', '{bob}'], sort_keys = SORTS }
+        resource = { cells = ['ann', 'bob'], kind = 'ledger' }
+        client = [
+            { name = 'A', steps = ['lock {ann}', '1s', 'lock {bob}', 'atomic ann', 'unlock {bob}', 'unlock {ann}'] },
+            { name = 'B', steps = ['lock {bob}', '1s', 'lock {ann}', 'atomic bob', 'unlock {ann}', 'unlock {bob}'] },
+        ]";
+    for sorts in [false, true] {
+        let run = support::run(&support::scenario("test", &opposite.replace("SORTS", &sorts.to_string())), "watchdog");
+        assert_eq!(check(&run.history).verdict(Property::NoDeadlock).is_violated(), !sorts);
+    }
+}
