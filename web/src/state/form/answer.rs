@@ -3,7 +3,7 @@
 use locklab_core::api::Error;
 use locklab_core::history::{ClientStep, ResourceKind};
 use locklab_core::locks::{LockParameter, LockSpec};
-use locklab_core::scenario::{EditKind, Scenario, set};
+use locklab_core::scenario::{EditKind, KeyTemplate, LockSettings, Placeholder, Scenario, set};
 use locklab_core::time::Span;
 
 use super::pause::set_pause;
@@ -23,6 +23,7 @@ pub(super) fn write(mut scenario: Scenario, text: &str, key: &str, value: &str) 
         ("pause", _) => set_pause(&mut scenario, duration(value)?.unwrap_or_default()),
         ("work", _) => set_work(&mut scenario, duration(value)?.unwrap_or_default()),
         ("has_lease", _) => set_explicit_lease(&mut scenario, value == "true"),
+        ("key_scope", _) => set_key_scope(&mut scenario, value),
         ("if_taken", "wait") => set_wait(&mut scenario, None),
         ("if_taken", "give-up") => set_wait(&mut scenario, Some(Span::ZERO)),
         ("if_taken", _) => set_wait(&mut scenario, Some(FIRST_DELAY)),
@@ -35,7 +36,7 @@ pub(super) fn write(mut scenario: Scenario, text: &str, key: &str, value: &str) 
         }
         ("is_retried", "true") => return set_key(text, "redeliver_after", &FIRST_DELAY.to_string()),
         ("is_retried", _) => scenario.clients.iter_mut().for_each(|client| client.redelivery = None),
-        ("resource.name", _) => scenario.resources[0].cells[0] = value.into(),
+        ("resource.name", _) => rename_cell(&mut scenario, value),
         ("resource.kind", "stock") => set_spent(&mut scenario, ResourceKind::Stock),
         ("resource.kind", _) => set_spent(&mut scenario, ResourceKind::Ledger),
         ("update", _) => set_update(&mut scenario, value),
@@ -72,6 +73,21 @@ fn set_explicit_lease(scenario: &mut Scenario, is_explicit: bool) {
     }
 }
 
+/// Names the key after the placeholder with this name, or after nothing.
+fn set_key_scope(scenario: &mut Scenario, name: &str) {
+    let placeholder = Placeholder::RESERVED.into_iter().find(|placeholder| placeholder.name() == name);
+    let for_all = || KeyTemplate::literal(LockSettings::DEFAULT_KEY);
+    scenario.lock.keys = vec![placeholder.map_or_else(for_all, KeyTemplate::named_after)];
+}
+
+/// Renames the scenario's only cell, also in the keys that are named after it.
+fn rename_cell(scenario: &mut Scenario, name: &str) {
+    scenario.resources[0].cells[0] = name.into();
+    for key in &mut scenario.lock.keys {
+        *key = key.replace(|old| matches!(old, Placeholder::Cell(_)).then(|| Placeholder::Cell(name.into()).into()));
+    }
+}
+
 fn set_work(scenario: &mut Scenario, length: Span) {
     for client in &mut scenario.clients {
         if let Some((index, _)) = main_work(&client.steps) {
@@ -97,10 +113,11 @@ fn set_spent(scenario: &mut Scenario, kind: ResourceKind) {
             starter.clients[0].steps.iter().find_map(|it| it.amount()),
         ),
     };
-    if data.cells == balance.cells || *data.cells[0] == *data.kind.name() {
-        data.cells[0] = name.into();
-    }
+    let is_named_by_user = data.cells != balance.cells && *data.cells[0] != *data.kind.name();
     (data.kind, data.initial, data.bound) = (kind, initial, bound);
+    if !is_named_by_user {
+        rename_cell(scenario, name);
+    }
     for client in &mut scenario.clients {
         client.amount = amount.unwrap_or(1);
         client.steps.iter_mut().filter_map(options_mut).for_each(|options| options.amount = None);

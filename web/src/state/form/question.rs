@@ -5,7 +5,8 @@ use locklab_core::i18n::Message;
 use locklab_core::locks::{LockParameter, LockSpec};
 use locklab_core::msg;
 use locklab_core::scenario::{
-    DuplicateCost, EditKind, FailoverMode, Persistence, ResourceSettings, ResourceStore, Scenario, Topology,
+    DuplicateCost, EditKind, FailoverMode, Persistence, Placeholder, ResourceSettings, ResourceStore, Scenario,
+    Topology,
 };
 use locklab_core::servers::database::Engine;
 use locklab_core::time::Span;
@@ -31,6 +32,12 @@ const STORES: Choices = &[
 const LEASES: Choices = &[("false", msg!("No: the watchdog renews")), ("true", msg!("Yes: no watchdog"))];
 const WAITS: Choices =
     &[("wait", msg!("Wait for it")), ("limited", msg!("Wait for a while")), ("give-up", msg!("Give up"))];
+const KEY_SCOPES: Choices = &[
+    ("nothing", msg!("Nothing: one key for all")),
+    ("cell", msg!("The data: this wallet, this item")),
+    ("client", msg!("The caller, whatever the data")),
+    ("operation", msg!("The request's own id")),
+];
 const CALL_KEYS: Choices =
     &[("possible", msg!("No, but it could")), ("impossible", msg!("No, and it cannot")), ("sent", msg!("Yes"))];
 const SPENT: Choices = &[("stock", msg!("Items in stock")), ("ledger", msg!("A balance"))];
@@ -86,6 +93,7 @@ impl Question {
         let (topology, wait) = (scenario.topology_for(lock), scenario.clients[0].wait);
         let mut questions = about_lease(scenario, lock);
         if !lock.is_no_op() {
+            questions.extend(key_scope(scenario));
             let limit = wait.filter(|wait| *wait > Span::ZERO);
             let answer = match wait {
                 None => "wait",
@@ -223,6 +231,20 @@ impl Question {
         }
         self
     }
+}
+
+/// Asks which requests share the key, unless the scenario has several. With several cells, it must name one of them.
+fn key_scope(scenario: &Scenario) -> Option<Question> {
+    let [key] = &scenario.lock.keys[..] else { return None };
+    let has_one_cell = scenario.cells().count() == 1;
+    let answer = match Vec::from_iter(key.placeholders())[..] {
+        [] => "nothing".to_owned(),
+        [Placeholder::Cell(_)] if has_one_cell => Placeholder::OwnCell.name().to_owned(),
+        [Placeholder::Cell(_)] | [_, _, ..] => key.to_string(),
+        [placeholder] => placeholder.name().to_owned(),
+    };
+    let question = choice("key_scope", msg!("What is the key named after?"), &answer, KEY_SCOPES);
+    Some(if has_one_cell || key.has(&Placeholder::OwnCell) { question } else { question.without(&["cell"]) })
 }
 
 fn about_lease(scenario: &Scenario, lock: &LockSpec) -> Vec<Question> {
