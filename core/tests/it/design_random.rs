@@ -70,7 +70,7 @@ fn check_random_designs(count: usize, faults: &'static [(FailureMode, &str)]) {
     assert!(cured * 2 >= count, "the attack must be able to do harm, but did to only {cured} designs");
 }
 
-fn pick<S: Strategy>(strategy: S, runner: &mut TestRunner) -> S::Value {
+pub fn pick<S: Strategy>(strategy: S, runner: &mut TestRunner) -> S::Value {
     strategy.new_tree(runner).unwrap().current()
 }
 

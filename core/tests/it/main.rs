@@ -16,6 +16,7 @@ mod design_listing;
 mod design_random;
 mod design_report;
 mod design_search;
+mod design_users;
 mod drawing;
 mod durations;
 mod explore;
