@@ -130,3 +130,12 @@ fn designs_with_several_cells_get_their_cures() {
         (edited("stock-below-row-limit", "resource.bookings.belongs_to=seats"), ""),
     ]);
 }
+
+#[test]
+fn a_report_says_so_if_a_repeat_could_only_be_tested_on_the_last_item() {
+    let sale = |initial| {
+        let stock = format!("lock.kind=none ; resource.kind=stock ; initial={initial} ; redeliver_after=30s");
+        recommendation(&design("atomic", &[&stock])).relies_on.iter().any(|it| it.english().contains("raise `initial`"))
+    };
+    assert!(sale(1) && !sale(5));
+}

@@ -14,6 +14,7 @@ use locklab_servers::database::Engine;
 
 use super::sharing::key_scopes;
 use super::wording::{data_name, lock_server};
+use crate::test_case::never_plentiful;
 use crate::{MeasuredSystem, Review};
 
 /// Returns what the `best` design relies on, and the defaults that stood in for keys that the file omits.
@@ -44,6 +45,10 @@ fn of_data(system: &System) -> Vec<Text> {
             true => tr!("the store checks and records the fencing token on reads and writes"),
             false => tr!("the store checks the fencing token on writes"),
         });
+    }
+    for resource in never_plentiful(system) {
+        let (name, amount) = (data_name(resource), resource.initial.to_string());
+        clauses.push(tr!("{name} never has more than {amount}; to test more, raise `initial`", name, amount));
     }
     clauses.extend(isolation(system));
     let retries = system.writers().any(|client| client.on_write_rejected.is_retry() || client.redelivery.is_some());

@@ -5,7 +5,9 @@
 //! A test may differ from the file only in these ways:
 //!
 //! 1. **It may add requests.** Each [`Role`] is in turn the *holder*, which suffers the faults, and meets each of its
-//!    [`Rival`]s. An added request has the steps and settings of one of the file's clients.
+//!    [`Rival`]s. An added request has the steps and settings of one of the file's clients. Further requests are
+//!    represented by their consequences: a client is at its last write attempt, a rival that gives up comes again, and
+//!    a repeat stands for the workers of a visibility timeout.
 //! 2. **It may make requests faster**, and a `Workload` then chooses their times and faults.
 //! 3. **It may start from less stock, funds or room for rows**, but only from an amount that repeating the file's
 //!    operations can reach. See `supply`.
@@ -27,7 +29,7 @@ mod shape;
 mod sharing;
 
 mod supply;
-pub(crate) use supply::{Scarce, with_room};
+pub(crate) use supply::{Scarce, never_plentiful, with_room};
 
 use locklab_edits::System;
 use locklab_edits::role::Role;

@@ -42,12 +42,8 @@ struct Supply {
 
 /// Returns a test's scenario with each different supply that its clients need.
 pub(super) fn supplies(system: &System, scenario: &Scenario) -> Vec<(Scarce, Scenario)> {
-    let needs_plenty = Expected(&system.scenario).has_duplicates()
-        || scenario.lock.connection_policy(&system.lock).resends > 0
-        || (scenario.clients.len() > 1 && has_one_operation(scenario))
-        || scenario.clients.iter().any(|client| can_repeat(client) || effect_steps(client).len() > 1);
     let mut choices = vec![Scarce::All];
-    if needs_plenty {
+    if needs_plenty(system, scenario) {
         choices.extend([Scarce::None].into_iter().chain((0..scenario.resources.len()).map(Scarce::Only)));
     }
     choices.extend(scenario.clients.iter().any(updates_cell_twice).then_some(Scarce::Partly));
@@ -62,6 +58,15 @@ pub(super) fn supplies(system: &System, scenario: &Scenario) -> Vec<(Scarce, Sce
     supplies
 }
 
+/// Returns the stocks and balances that should be tested with plenty, but never have room for a second operation.
+pub(crate) fn never_plentiful(system: &System) -> Vec<&ResourceSettings> {
+    let file = &system.scenario;
+    let mut supplies = Supply::all(file, file);
+    supplies.retain(|supply| supply.step.is_none() && supply.room < 2 * supply.need && needs_plenty(system, file));
+    // A limit on rows is the rule itself, and not an amount that happens to be left.
+    supplies.iter().map(|supply| &file.resources[supply.index]).filter(|it| it.kind != ResourceKind::Rows).collect()
+}
+
 /// Gives each resource room for this many of the scenario's operations, whatever the file says. This is for
 /// measuring load, not for a test.
 pub(crate) fn with_room(scenario: &Scenario, operations: i64) -> Scenario {
@@ -70,6 +75,13 @@ pub(crate) fn with_room(scenario: &Scenario, operations: i64) -> Scenario {
         set_room(&mut supplied.resources[supply.index], supply.need.saturating_mul(operations));
     }
     supplied
+}
+
+fn needs_plenty(system: &System, scenario: &Scenario) -> bool {
+    Expected(&system.scenario).has_duplicates()
+        || scenario.lock.connection_policy(&system.lock).resends > 0
+        || (scenario.clients.len() > 1 && has_one_operation(scenario))
+        || scenario.clients.iter().any(|client| can_repeat(client) || effect_steps(client).len() > 1)
 }
 
 fn supplied(file: &Scenario, scenario: &Scenario, scarce: Scarce) -> Scenario {
