@@ -51,6 +51,7 @@ mod scenario_schema;
 mod scenario_validation;
 mod scenario_values;
 mod short_reports;
+mod standby_faults;
 mod starters;
 mod stores;
 mod support;

@@ -331,6 +331,7 @@ impl System {
             }
             Some(own) => (own.after, own.deliveries) = (own.after.max(longest_fault), own.deliveries.max(deliveries)),
         });
+        self.scenario.follow_standbys(old);
         if self.scenario != *old {
             let needed = Span((after + self.longest_work()).0 * u64::from(deliveries));
             self.scenario.time_limit = old.time_limit.map(|limit| limit + needed);

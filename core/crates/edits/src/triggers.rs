@@ -7,9 +7,12 @@ use super::program::is_unlock;
 
 /// Updates the triggers of `new`, which is `old` with other steps.
 pub fn follow_steps(old: &Scenario, new: &mut Scenario) {
-    for at in new.faults.iter_mut().map(|fault| &mut fault.at) {
+    let mut faults = std::mem::take(&mut new.faults);
+    for at in faults.iter_mut().map(|fault| &mut fault.at) {
         let Trigger::Client { client, milestone } = at.trigger else { continue };
-        let [before, after] = [&old.clients, &new.clients].map(|clients| &clients[usize::from(client.0)]);
+        let after = new.settings_of(client);
+        // More deliveries renumber the standbys, but never the clients.
+        let before = old.settings_of(new.standby_for(client.0.into()).unwrap_or(client));
         let is_release = (Milestone::BeforeUnlock..=Milestone::Released).contains(&milestone);
         if is_release && before.steps.iter().any(is_unlock) && !after.steps.iter().any(is_unlock) {
             *at = FaultTime::milestone(client, Milestone::Finished).plus(at.delay);
@@ -19,6 +22,7 @@ pub fn follow_steps(old: &Scenario, new: &mut Scenario) {
             at.occurrence = occurrence;
         }
     }
+    new.faults = faults;
 }
 
 /// Returns the cell of each step that reaches the milestone, and `None` for a call.

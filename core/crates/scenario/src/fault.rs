@@ -20,33 +20,19 @@ pub struct Fault {
 impl Fault {
     /// Iterates over the clients that the fault or its trigger refers to.
     pub fn clients(&self) -> impl Iterator<Item = ClientId> {
-        let targets = match self.kind {
-            FaultKind::Pause { client, .. }
-            | FaultKind::Crash { client, .. }
-            | FaultKind::Message { client, .. }
-            | FaultKind::Reset { client, .. }
-            | FaultKind::StarveRenewal { client, .. } => [Some(client), None],
-            FaultKind::Partition { from, to, .. } | FaultKind::SilentPartition { from, to, .. } => {
-                [from.client(), to.client()]
-            }
-            FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => [machine.client(), None],
-            FaultKind::Down { .. }
-            | FaultKind::Failover { .. }
-            | FaultKind::Promote { .. }
-            | FaultKind::RefuseWrites { .. }
-            | FaultKind::Slow { .. }
-            | FaultKind::Evict { .. }
-            | FaultKind::FlushScripts { .. }
-            | FaultKind::Operator { .. } => [None, None],
-        };
-        let trigger = match self.at.trigger {
+        // The clone avoids a second copy of the matches in `clients_mut`.
+        Vec::from_iter(self.clone().clients_mut().map(|client| *client)).into_iter()
+    }
+
+    pub(crate) fn clients_mut(&mut self) -> impl Iterator<Item = &mut ClientId> {
+        let trigger = match &mut self.at.trigger {
             Trigger::Client { client, .. } | Trigger::Sent { client, .. } | Trigger::Received { client, .. } => {
                 Some(client)
             }
-            Trigger::Executed { client, .. } => client,
+            Trigger::Executed { client, .. } => client.as_mut(),
             Trigger::Start => None,
         };
-        targets.into_iter().chain([trigger]).flatten()
+        self.kind.clients_mut().chain(trigger)
     }
 }
 
@@ -164,22 +150,25 @@ impl FaultKind {
 
     /// Returns the fault with `target` in the place of any client that it names.
     pub fn with_client(&self, target: ClientId) -> FaultKind {
-        let retarget = |machine: &mut Machine| {
-            if let Machine::Client(client) = machine {
-                *client = target;
-            }
-        };
         let mut kind = self.clone();
-        match &mut kind {
+        kind.clients_mut().for_each(|client| *client = target);
+        kind
+    }
+
+    fn clients_mut(&mut self) -> impl Iterator<Item = &mut ClientId> {
+        fn client_of(machine: &mut Machine) -> Option<&mut ClientId> {
+            if let Machine::Client(client) = machine { Some(client) } else { None }
+        }
+        let clients = match self {
             FaultKind::Pause { client, .. }
             | FaultKind::Crash { client, .. }
             | FaultKind::Message { client, .. }
             | FaultKind::Reset { client, .. }
-            | FaultKind::StarveRenewal { client, .. } => *client = target,
+            | FaultKind::StarveRenewal { client, .. } => [Some(client), None],
             FaultKind::Partition { from, to, .. } | FaultKind::SilentPartition { from, to, .. } => {
-                [from, to].into_iter().for_each(retarget);
+                [client_of(from), client_of(to)]
             }
-            FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => retarget(machine),
+            FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => [client_of(machine), None],
             FaultKind::Down { .. }
             | FaultKind::Failover { .. }
             | FaultKind::Promote { .. }
@@ -187,9 +176,9 @@ impl FaultKind {
             | FaultKind::Slow { .. }
             | FaultKind::Evict { .. }
             | FaultKind::FlushScripts { .. }
-            | FaultKind::Operator { .. } => {}
-        }
-        kind
+            | FaultKind::Operator { .. } => [None, None],
+        };
+        clients.into_iter().flatten()
     }
 
     /// Returns the time until the fault is over, or `None` if it is permanent or instantaneous.

@@ -12,7 +12,7 @@ use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
 
 use crate::rules::limits::MAX_CLIENTS;
-use crate::{ClientSettings, Scenario};
+use crate::{ClientSettings, Fault, Scenario};
 
 impl ClientSettings {
     /// Returns whether a queue can deliver the client's operations to other workers.
@@ -37,6 +37,22 @@ impl Scenario {
     /// Returns the client for which the worker with this index is a standby, if it is one.
     pub fn standby_for(&self, worker: usize) -> Option<ClientId> {
         self.standbys().nth(worker.checked_sub(self.clients.len())?).map(|(client, _)| client)
+    }
+
+    /// Returns the settings of a client or, for a standby, those of its client. Every id in a fault has them.
+    pub fn settings_of(&self, worker: ClientId) -> &ClientSettings {
+        &self.clients[usize::from(self.standby_for(worker.0.into()).unwrap_or(worker).0)]
+    }
+
+    /// Keeps each fault at its standby. This scenario is `old` with more deliveries, which renumbers the standbys.
+    pub fn follow_standbys(&mut self, old: &Scenario) {
+        let names = Vec::from_iter(self.worker_names());
+        for client in self.faults.iter_mut().flat_map(Fault::clients_mut) {
+            let name = old.worker_names().nth(client.0.into());
+            if let Some(index) = names.iter().position(|other| Some(other) == name.as_ref()) {
+                *client = ClientId(index as u16);
+            }
+        }
     }
 
     /// Lists the standbys as clients too, for planning a run. They get the steps and network links of their client.

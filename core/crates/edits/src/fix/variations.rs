@@ -31,7 +31,7 @@ pub fn later_faults(design: &System) -> Option<Scenario> {
     for Fault { kind, at } in &mut scenario.faults {
         match kind {
             FaultKind::Crash { client, .. }
-                if scenario.clients[usize::from(client.0)].steps.contains(&ClientStep::Call) =>
+                if design.scenario.settings_of(*client).steps.contains(&ClientStep::Call) =>
             {
                 *at = FaultTime::milestone(*client, Milestone::after(Access::Call));
             }
