@@ -120,13 +120,9 @@ impl Search {
         options: SearchOptions,
         properties: &[Property],
     ) -> Result<Search, NotApplicable> {
-        let stated_slowdowns = crate::budget::stated_slowdowns(scenario);
-        let scenario = Scenario { time_limit: None, faults: Vec::new(), ..scenario.clone() };
-        let mut plan = search_plan(&scenario, lock)?;
-        plan.data.stated_slowdowns = stated_slowdowns;
-        let plan = Arc::new(plan);
+        let plan = Arc::new(search_plan(scenario, lock)?);
         let adversary = AdversarySetup::new(&plan, options)?;
-        Ok(Search::start(scenario, lock, plan, options, adversary, properties))
+        Ok(Search::start(scenario.clone(), lock, plan, options, adversary, properties))
     }
 
     /// Follows the run that makes only default choices, whose branches are the first frontier.
@@ -303,8 +299,12 @@ impl Search {
     }
 }
 
+/// Plans the runs of a search. Each lane calls this for a plan of its own, so nothing may be added to the result.
 fn search_plan(scenario: &Scenario, lock: &LockSpec) -> Result<Plan, NotApplicable> {
-    Ok(Plan { reorders_events: true, ..Plan::new(scenario, lock)? })
+    let mut plan = Plan::new(&Scenario { time_limit: None, faults: Vec::new(), ..scenario.clone() }, lock)?;
+    plan.reorders_events = true;
+    plan.data.stated_slowdowns = crate::budget::stated_slowdowns(scenario);
+    Ok(plan)
 }
 
 fn initial_world(plan: &Arc<Plan>, adversary: &AdversarySetup, properties: &[Property]) -> CheckedWorld {
