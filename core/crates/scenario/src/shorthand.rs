@@ -16,6 +16,16 @@ pub(crate) fn expand(document: &DocumentMut, key: &str, value: &str) -> Result<V
             .iter()
             .any(|lock| lock.parameters.iter().any(|parameter| *parameter.name == *key));
     let settings: Vec<(String, String)> = match table_of_key(key) {
+        // A client's own `wait` takes precedence over that of the lock.
+        _ if key == "wait" => {
+            let clients = elements(document, "client").zip(client_names(document));
+            let own = clients.filter(|(client, _)| client.get(key).is_some()).map(|(_, name)| format!("{name}.{key}"));
+            let mut keys = Vec::from_iter(own);
+            if keys.is_empty() || is_lock_key || !value.is_empty() {
+                keys.push(format!("lock.{key}"));
+            }
+            keys.into_iter().map(with_value).collect()
+        }
         _ if is_lock_key => vec![with_value(key.to_owned())],
         Some("client") if key == "work" => {
             let clients = elements(document, "client").zip(client_names(document));
@@ -43,16 +53,28 @@ fn size_key(fault: &Item) -> &'static str {
     ["by", "jump", "restart_after", "after"].into_iter().find(|key| fault.get(key).is_some()).unwrap_or("for")
 }
 
-/// Sets a client's `work` or, if it lists its steps, the longest duration between its first and last action.
+/// Sets a client's `work` or, if it lists its steps, its [main work](main_work). A client without a duration has none.
 fn work(client: &Item, name: &str, value: &str) -> Option<(String, String)> {
-    let Some(steps) = client.get("steps").and_then(Item::as_array) else {
+    let Some(listed) = client.get("steps").and_then(Item::as_value) else {
         return Some((format!("{name}.work"), value.to_owned()));
     };
-    let durations: Vec<Option<Span>> = steps.iter().map(|step| step.as_str()?.parse().ok()).collect();
-    let active = durations.iter().position(Option::is_none)?..durations.iter().rposition(Option::is_none)?;
-    let longest = active.filter(|index| durations[*index].is_some()).max_by_key(|index| durations[*index])?;
-    let mut steps: Array = steps.clone();
-    steps.replace(longest, value.trim_matches('"'));
+    let mut steps = listed.as_array().cloned().unwrap_or_else(|| Array::from_iter([listed.clone()]));
+    let main = main_work(&Vec::from_iter(steps.iter().map(|step| step.as_str().unwrap_or_default())))?;
+    steps.replace(main, value.trim_matches('"'));
     steps.decor_mut().clear();
     Some((format!("{name}.steps"), steps.to_string()))
+}
+
+/// Returns the index of the longest duration. One between two actions, or with a lock held, beats any other, which may
+/// be idle time: in `5s, lock, 2s` it is `2s`.
+fn main_work(steps: &[&str]) -> Option<usize> {
+    let duration = |step: &str| step.parse::<Span>().ok();
+    let has_action = |steps: &[&str]| steps.iter().any(|step| duration(step).is_none());
+    let count = |steps: &[&str], verb| steps.iter().filter(|step| step.split_whitespace().next() == Some(verb)).count();
+    let ranked = steps.iter().enumerate().filter_map(|(index, step)| {
+        let (before, after) = steps.split_at(index);
+        let is_active = (has_action(before) && has_action(after)) || count(before, "lock") > count(before, "unlock");
+        Some((is_active, duration(step)?, index))
+    });
+    ranked.max().map(|(.., index)| index)
 }
