@@ -1,5 +1,6 @@
 //! Distinguishes the values that a scenario file sets explicitly from defaults.
 
+use locklab_history::wire::ClientId;
 use toml_edit::{DocumentMut, Item};
 
 /// The keys that a scenario file contains.
@@ -12,10 +13,22 @@ impl StatedKeys {
         StatedKeys(text.parse().unwrap_or_default())
     }
 
-    /// Returns whether `[table]`, or any `[[table]]`, has this key.
+    /// Returns whether `[table]` has this key. Resources and clients each have their own table, and their own method.
     pub fn contains(&self, table: &str, key: &str) -> bool {
-        let mut tables = self.0.get(table).into_iter().chain(elements(&self.0, table));
-        tables.any(|table: &Item| table.get(key).is_some())
+        self.0.get(table).is_some_and(|table| table.get(key).is_some())
+    }
+
+    /// Returns whether the resource with this index has this key.
+    pub fn resource_has(&self, index: usize, key: &str) -> bool {
+        self.contains("resource", key)
+            || elements(&self.0, "resource").nth(index).is_some_and(|it| it.get(key).is_some())
+    }
+
+    /// Returns whether a client has this key, or inherits it from `[lock]`.
+    pub fn client_has(&self, client: ClientId, key: &str) -> bool {
+        let count = |table: &Item| table.get("count").and_then(Item::as_integer).map_or(1, |count| count as usize);
+        let mut tables = elements(&self.0, "client").flat_map(|table| std::iter::repeat_n(table, count(table)));
+        self.contains("lock", key) || tables.nth(client.0.into()).is_some_and(|table| table.get(key).is_some())
     }
 }
 

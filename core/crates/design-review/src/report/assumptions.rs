@@ -6,6 +6,7 @@ use locklab_compare::Protection;
 use locklab_edits::System;
 use locklab_edits::wording::assumption;
 use locklab_history::time::Span;
+use locklab_history::wire::ClientId;
 use locklab_history::{ClientStep, Rejects, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
@@ -149,9 +150,7 @@ fn defaults(current: &System, best: &System, stated: &StatedKeys) -> Vec<Text> {
             (current.lock.has_lease && best.lock.has_lease && !has_ttl)
                 .then(|| tr!("your lease is {ttl}", ttl = current.ttl())),
         );
-        let has_wait = stated.contains("lock", "wait") || stated.contains("client", "wait");
-        let waits = scenario.clients.iter().all(|client| client.wait.is_none());
-        clauses.extend((waits && !has_wait).then(|| tr!("clients wait for the lock")));
+        clauses.extend(assumed_wait(current, stated));
     }
     match current.topology() {
         _ if !best.uses_servers() || best.topology() != current.topology() => {}
@@ -169,9 +168,33 @@ fn defaults(current: &System, best: &System, stated: &StatedKeys) -> Vec<Text> {
     }) {
         clauses.push(tr!("the data store behaves like PostgreSQL"));
     }
-    let is_work = current.is_job() || current.has_kind(ResourceKind::Work);
-    if is_work && current.duplicate_cost() == DuplicateCost::CorruptsData && !stated.contains("resource", "duplicate") {
+    let mut updated = scenario.resources.iter().enumerate().filter(|(_, it)| resources.contains(it));
+    if updated.any(|(index, it)| {
+        matches!((it.kind, it.duplicate), (ResourceKind::Job | ResourceKind::Work, DuplicateCost::CorruptsData))
+            && !stated.resource_has(index, "duplicate")
+    }) {
         clauses.push(tr!("a duplicate run does real harm"));
     }
     clauses
+}
+
+/// Says who waits for the lock only because the file has no `wait` for them.
+fn assumed_wait(current: &System, stated: &StatedKeys) -> Option<Text> {
+    let mut groups = current.scenario.client_groups();
+    groups.retain(|(_, members)| current.scenario.clients[members.start].steps.iter().any(|it| it.slot().is_some()));
+    let lock_users = groups.len();
+    groups.retain(|(_, members)| {
+        current.scenario.clients[members.start].wait.is_none()
+            && !stated.client_has(ClientId(members.start as u16), "wait")
+    });
+    let names = Vec::from_iter(groups.iter().map(|(name, _)| *name));
+    match names.len() {
+        0 => None,
+        count if count == lock_users => Some(tr!("clients wait for the lock")),
+        count => Some(tr!(
+            "client {names} waits for the lock" | "clients {names} wait for the lock",
+            n = count as u64,
+            names
+        )),
+    }
 }

@@ -10,9 +10,7 @@ use locklab_history::wire::ClientId;
 use locklab_history::{ClientStep, Header, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
-use locklab_scenario::{
-    DuplicateCost, FailoverMode, Persistence, ResourceSettings, ResourceStore, StatedKeys, Topology, step_names,
-};
+use locklab_scenario::{DuplicateCost, FailoverMode, Persistence, ResourceStore, StatedKeys, Topology, step_names};
 use locklab_servers::database::Engine;
 
 use super::wording::{list, lock_server};
@@ -39,7 +37,7 @@ pub(super) fn describe(
     }
     parts.push((tr!("Clients"), describer.clients()));
     let scenario = &measured.system.scenario;
-    parts.extend(scenario.resources.iter().map(|resource| (tr!("Data"), describer.data(resource))));
+    parts.extend((0..scenario.resources.len()).map(|index| (tr!("Data"), describer.data(index))));
     if scenario.has_step(ClientStep::Call) {
         parts.push((tr!("Calls"), describer.calls()));
     }
@@ -53,7 +51,7 @@ pub(super) fn describe(
 impl Describer<'_> {
     /// Marks `text` as assumed, with an asterisk, unless the file sets `key` in `table`.
     fn mark(&self, table: &str, key: &str, text: Text) -> Text {
-        if self.stated.contains(table, key) { text } else { tr!("assumed" => "{text}*", text) }
+        mark_unless(self.stated.contains(table, key), text)
     }
 
     fn lock(&self, measured: &MeasuredSystem, header: &Header) -> Text {
@@ -142,7 +140,7 @@ impl Describer<'_> {
                 Some(Span::ZERO) => tr!("tries the lock once"),
                 Some(wait) => tr!("waits up to {wait}", wait),
             };
-            parts.push(if client.wait.is_some() { wait } else { self.mark("client", "wait", wait) });
+            parts.push(mark_unless(client.wait.is_some() || self.stated.client_has(id, "wait"), wait));
         }
         if client.on_acquire_failure == Reaction::Continue {
             parts.push(tr!("goes on without the lock"));
@@ -154,7 +152,8 @@ impl Describer<'_> {
         match client.skip_if_done {
             true => parts.push(tr!("skips a job that is done")),
             false if self.system.is_job() => {
-                parts.push(self.mark("client", "skip_if_done", tr!("does not check whether the job is done")));
+                let is_stated = self.stated.client_has(id, "skip_if_done");
+                parts.push(mark_unless(is_stated, tr!("does not check whether the job is done")));
             }
             false => {}
         }
@@ -167,7 +166,9 @@ impl Describer<'_> {
         self.mark("third_party", "idempotency_key", key)
     }
 
-    fn data(&self, resource: &ResourceSettings) -> Text {
+    fn data(&self, index: usize) -> Text {
+        let resource = &self.system.scenario.resources[index];
+        let mark = |key, text| mark_unless(self.stated.resource_has(index, key), text);
         let kind = match resource.kind {
             ResourceKind::Register => tr!("a shared value"),
             ResourceKind::Stock if resource.initial > 1 => {
@@ -192,9 +193,9 @@ impl Describer<'_> {
             DuplicateCost::WastesWork => tr!("a duplicate only wastes work"),
         };
         let mut parts = vec![
-            self.mark("resource", "kind", kind),
-            self.mark("resource", "stored_in", store),
-            self.mark("resource", "guard", self.system.protection_of(resource).title()),
+            mark(if resource.kind == ResourceKind::Stock { "initial" } else { "kind" }, kind),
+            mark("stored_in", store),
+            mark("guard", self.system.protection_of(resource).title()),
         ];
         if self.system.scenario.resources.len() > 1 {
             parts.insert(0, Text::list(resource.cells.iter().map(|name| &**name)));
@@ -206,6 +207,10 @@ impl Describer<'_> {
             [] => tr!("no guard can be added"),
             _ => tr!("possible guards: {guards}", guards = Text::list(guards.iter().map(|guard| guard.name()))),
         });
-        list([current, self.mark("resource", "duplicate", cost)].into_iter().chain(possible))
+        list([current, mark("duplicate", cost)].into_iter().chain(possible))
     }
+}
+
+fn mark_unless(is_stated: bool, text: Text) -> Text {
+    if is_stated { text } else { tr!("assumed" => "{text}*", text) }
 }
