@@ -53,6 +53,7 @@ mod scenario_values;
 mod short_reports;
 mod standby_faults;
 mod starters;
+mod stated_settings;
 mod stores;
 mod support;
 mod topology;
