@@ -37,6 +37,7 @@ mod lock_code;
 mod lock_keys;
 mod long_timeline;
 mod matrix;
+mod outdated_reads;
 mod redis_behaviour;
 mod redis_properties;
 mod redis_recorded;

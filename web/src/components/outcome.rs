@@ -60,6 +60,7 @@ pub fn verdict_style(ending: Ending) -> (&'static str, Option<&'static str>) {
             ("!", Some("verdict-warning"))
         }
         Ending::Guarded | Ending::Uncontended | Ending::Clean => ("✓", Some("verdict-ok")),
+        Ending::NotJudged => ("?", Some("verdict-warning")),
         Ending::Undecided | Ending::InDoubt(_) => ("?", None),
         Ending::NotTested => ("–", None),
     }

@@ -45,6 +45,7 @@ fn result(report: &ExploreReport, language: Language) -> Html {
             }
             { notes(report.why_harmless(), language) }
             { row(messages.unknown, "is-unknown", SearchVerdict::Unknown) }
+            { notes(Vec::from_iter(report.unchecked()), language) }
             { notes(report.unknown_reasons(), language) }
             <details open={report.counterexamples().next().is_none()}>
                 <summary>{ messages.bounds }</summary>

@@ -315,7 +315,7 @@ fn verdict_answers(run: &ShownRun) -> Vec<(Text, bool)> {
         RunVerdict::RunsMissed | RunVerdict::WorkWasted | RunVerdict::DataSafe | RunVerdict::LockViolated => 1,
         RunVerdict::DataCorrupted => 2,
         RunVerdict::HalfDone => 3,
-        RunVerdict::Unknown | RunVerdict::NotTested => return Vec::new(),
+        RunVerdict::NotJudged | RunVerdict::Unknown | RunVerdict::NotTested => return Vec::new(),
     };
     let mut lanes = (0..).map(LaneId).zip(&run.scene.lanes);
     let has_data = lanes.any(|(id, lane)| lane.owner.receives_effects() && run.scene.is_used(id));

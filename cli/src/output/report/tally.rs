@@ -1,7 +1,7 @@
 //! Counts the results of a batch, which is all the runs of one command, and sums them up in one line.
 
 use locklab_core::api::RunResult;
-use locklab_core::checker::DataOutcome;
+use locklab_core::checker::{DataOutcome, RunVerdict};
 use locklab_core::i18n::Text;
 use locklab_core::tr;
 use locklab_core::view::document::{Inline, TextTone};
@@ -49,7 +49,7 @@ pub struct Counts {
     not_applicable: usize,
     /// The runs that contradict their scenario's `[expect]` table.
     unexpected: usize,
-    /// The runs that failed without a violation or an expectation, for example because a fault had no effect.
+    /// The runs that are not judged, or failed without a violation or an expectation, as when a fault has no effect.
     inconclusive: usize,
     /// The runs that were executed.
     checked: usize,
@@ -75,9 +75,12 @@ impl Counts {
         let Some(run) = result.checked() else { return };
         self.checked += 1;
         let outcome = run.report.data_outcome(&run.history);
-        self.intact += usize::from(outcome == DataOutcome::Intact);
+        let is_judged = run.report.run_verdict != RunVerdict::NotJudged;
+        self.intact += usize::from(outcome == DataOutcome::Intact && is_judged);
         if outcome == DataOutcome::Corrupted {
             self.corrupted += 1;
+        } else if !is_judged {
+            self.inconclusive += 1;
         } else if run.report.run_verdict.is_violation() {
             self.other_violations += 1;
         } else if result.as_expected().is_none() && result.passed() == Some(false) {

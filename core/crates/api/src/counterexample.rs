@@ -2,7 +2,7 @@
 //!
 //! A [`Counterexample`] is a violating run that a search found: its faults, its start times and its other choices.
 
-use locklab_checker::Property;
+use locklab_checker::{OutdatedRead, Property};
 use locklab_explain::RootCause;
 use locklab_history::Header;
 use locklab_history::choices::Choice;
@@ -35,6 +35,9 @@ pub struct CounterexampleReport {
     /// If the violation is a stale write and the data stays intact in this run, what protected the data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub harmless_because: Option<Text>,
+    /// The typed form of a violation of [`Property::NoOutdatedRead`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub outdated_read: Option<OutdatedRead>,
     /// The root causes of the violations in this run.
     pub root_causes: Vec<RootCause>,
     /// The code that reproduces the run.
@@ -93,6 +96,10 @@ impl StoredCounterexample {
                 corrupts_data: run.report.corrupting_properties.contains(&property),
                 harmless_because: (property == Property::NoStaleWrite && run.report.corrupting_properties.is_empty())
                     .then(|| Text::join_clauses(run.report.protection(&run.history))),
+                outdated_read: run
+                    .report
+                    .outdated_read(&run.history.header)
+                    .filter(|_| property == Property::NoOutdatedRead),
                 root_causes: run.explanation.causes,
                 replay_code: run.replay_code.expect("a simulated run has a replay code"),
             }),

@@ -15,6 +15,7 @@ use super::properties::foreign_release::ForeignReleaseMonitor;
 use super::properties::leak::LeakMonitor;
 use super::properties::mutual_exclusion::MutualExclusionMonitor;
 use super::properties::no_deadlock::NoDeadlockMonitor;
+use super::properties::outdated_read::OutdatedReadMonitor;
 use super::properties::overlap::OverlapMonitor;
 use super::properties::overrun::OverrunMonitor;
 use super::properties::progress::ProgressMonitor;
@@ -32,7 +33,7 @@ macro_rules! monitors {
             Untracked,
             /// Stands for a property that the checker's accountant decides.
             Accounted,
-            /// Replaces a monitor of work in a run that has no such work, which then pays nothing for it.
+            /// Replaces a monitor of work or of inputs in a run that has none, which then pays nothing for it.
             Unused,
             $($property($monitor)),*
         }
@@ -92,6 +93,7 @@ monitors! {
     NoWastedWork => WastedWorkMonitor,
     NoOverlap => OverlapMonitor,
     Fairness => FairnessMonitor,
+    NoOutdatedRead => OutdatedReadMonitor,
 }
 
 impl Monitor {
@@ -118,9 +120,12 @@ impl Monitor {
             Property::Progress => Monitor::Progress(ProgressMonitor::new(header)),
             Property::Available => Monitor::Available(AvailableMonitor::new(header)),
             Property::FencingMonotonic => Monitor::FencingMonotonic(FencingMonotonicMonitor::new(header)),
-            Property::NoWastedWork | Property::NoOverlap if !property.applies_to(header) => Monitor::Unused,
+            Property::NoWastedWork | Property::NoOverlap | Property::NoOutdatedRead if !property.applies_to(header) => {
+                Monitor::Unused
+            }
             Property::NoWastedWork => Monitor::NoWastedWork(WastedWorkMonitor::new(header)),
             Property::NoOverlap => Monitor::NoOverlap(OverlapMonitor::new(property, header)),
+            Property::NoOutdatedRead => Monitor::NoOutdatedRead(OutdatedReadMonitor::new(header)),
             Property::Fairness => Monitor::Fairness(FairnessMonitor::new(header)),
         }
     }

@@ -27,6 +27,8 @@ pub enum Ending {
     LockFailed,
     /// Work was done more often than necessary, and no damage was found.
     WorkWasted,
+    /// No harm was found, but a request acted on an [outdated value](super::OutdatedRead), which may or may not matter.
+    NotJudged,
     /// The lock failed and the data is intact, but the run does not show that a guard would always keep it so.
     IntactByLuck,
     /// The run ended before every property could be decided.
@@ -83,6 +85,7 @@ impl From<RunVerdict> for Ending {
             RunVerdict::HalfDone => Ending::HalfDone,
             RunVerdict::RunsMissed => Ending::RunsMissed,
             RunVerdict::WorkWasted => Ending::WorkWasted,
+            RunVerdict::NotJudged => Ending::NotJudged,
             RunVerdict::DataSafe => Ending::IntactByLuck,
             RunVerdict::LockViolated => Ending::LockFailed,
             RunVerdict::Unknown => Ending::Undecided,

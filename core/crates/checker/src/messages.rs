@@ -90,6 +90,7 @@ impl RunVerdict {
             RunVerdict::HalfDone => tr!("Half done"),
             RunVerdict::RunsMissed => tr!("Job missed"),
             RunVerdict::WorkWasted => tr!("Work wasted"),
+            RunVerdict::NotJudged => tr!("Not judged"),
             RunVerdict::DataSafe => tr!("Lock failed, data intact"),
             RunVerdict::LockViolated => tr!("Lock failed"),
             RunVerdict::Unknown => tr!("Unknown"),
@@ -153,6 +154,7 @@ impl Property {
             Property::NoWastedWork => tr!("no wasted work"),
             Property::Fairness => tr!("fairness"),
             Property::NoOverlap => tr!("no overlapping work"),
+            Property::NoOutdatedRead => tr!("no outdated read"),
         }
     }
 
@@ -181,6 +183,7 @@ impl Property {
             Property::NoWastedWork => tr!("repeated work"),
             Property::Fairness => tr!("unfair ordering"),
             Property::NoOverlap => tr!("overlapping work"),
+            Property::NoOutdatedRead => tr!("outdated read"),
         }
     }
 
@@ -230,6 +233,9 @@ impl Property {
             Property::NoWastedWork => tr!("Work that is safe to repeat is still done only once."),
             Property::Fairness => tr!("A waiting client is overtaken no more often than the lock allows."),
             Property::NoOverlap => tr!("Two runs of the same work never overlap, whatever locks they hold."),
+            Property::NoOutdatedRead => {
+                tr!("No request calls or updates after another has changed a value that the first one only reads.")
+            }
         }
     }
 }

@@ -193,6 +193,7 @@ impl MetricsCollector {
                 Monitor::Untracked
                 | Monitor::Accounted
                 | Monitor::Unused
+                | Monitor::NoOutdatedRead(_)
                 | Monitor::NoWastedWork(_)
                 | Monitor::NoDeadlock(_)
                 | Monitor::NoOverlap(_)

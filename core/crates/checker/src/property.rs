@@ -59,11 +59,13 @@ pub enum Property {
     Fairness,
     /// Two runs of the same work never overlap.
     NoOverlap,
+    /// No request acts on a cell that it only reads after another has changed it. A violation is not judged.
+    NoOutdatedRead,
 }
 
 impl Property {
     /// All properties, in display order.
-    pub const ALL: [Property; 22] = [
+    pub const ALL: [Property; 23] = [
         Property::MutualExclusion,
         Property::NoOverrun,
         Property::NoStaleWrite,
@@ -86,6 +88,7 @@ impl Property {
         Property::NoWastedWork,
         Property::Fairness,
         Property::NoOverlap,
+        Property::NoOutdatedRead,
     ];
 
     /// The properties that constrain the resource's data rather than the lock.
@@ -161,6 +164,7 @@ impl Property {
             | Property::NoMissedRun
             | Property::NoWastedWork
             | Property::NoOverlap
+            | Property::NoOutdatedRead
             | Property::Fairness => false,
             Property::FencingMonotonic => self.applies_to(header),
             _ => true,
@@ -183,6 +187,7 @@ impl Property {
             Property::NoOverlap => {
                 header.resources.iter().any(|resource| resource.kind == ResourceKind::Work && !resource.is_repeatable())
             }
+            Property::NoOutdatedRead => header.clients.iter().any(|client| !client.inputs.is_empty()),
             Property::Fairness => header.guarantees.max_overtakes.is_some(),
             _ => header.guarantees.exclusion,
         }
@@ -222,6 +227,7 @@ impl Property {
             | Property::ExactlyOnce
             | Property::AllOrNothing
             | Property::NoOverlap
+            | Property::NoOutdatedRead
             | Property::NoMissedRun => false,
         }
     }
@@ -251,6 +257,7 @@ impl Property {
             Property::NoWastedWork => "no-wasted-work",
             Property::Fairness => "fairness",
             Property::NoOverlap => "no-overlap",
+            Property::NoOutdatedRead => "no-outdated-read",
         }
     }
 
@@ -265,13 +272,14 @@ impl Property {
             Property::NoMissedRun => 5,
             Property::NoDeadlock => 6,
             Property::NoWastedWork => 7,
-            Property::MutualExclusion => 8,
-            Property::NoForeignRelease => 9,
-            Property::NoStaleWrite => 10,
-            Property::NoFalseSuccess | Property::Continuity | Property::FencingMonotonic => 11,
-            Property::NoOverrun => 12,
-            Property::NoLeak => 13,
-            Property::Progress | Property::Available | Property::Fairness => 14,
+            Property::NoOutdatedRead => 8,
+            Property::MutualExclusion => 9,
+            Property::NoForeignRelease => 10,
+            Property::NoStaleWrite => 11,
+            Property::NoFalseSuccess | Property::Continuity | Property::FencingMonotonic => 12,
+            Property::NoOverrun => 13,
+            Property::NoLeak => 14,
+            Property::Progress | Property::Available | Property::Fairness => 15,
         }
     }
 }

@@ -20,6 +20,8 @@ pub enum RunVerdict {
     RunsMissed,
     /// Work was done more often than necessary. That damages nothing, so a deadlock takes precedence.
     WorkWasted,
+    /// No harm was found, but a request acted on an [outdated value](super::OutdatedRead), which may or may not matter.
+    NotJudged,
     /// A property was violated and a write arrived that the lock did not protect, but the data stayed intact.
     DataSafe,
     /// A property was violated, and the run is no evidence about the data: it was cut short, or the data was never
@@ -49,6 +51,8 @@ impl RunVerdict {
             RunVerdict::RunsMissed
         } else if is_violated(verdicts, Property::NoWastedWork) && !is_violated(verdicts, Property::NoDeadlock) {
             RunVerdict::WorkWasted
+        } else if is_violated(verdicts, Property::NoOutdatedRead) && !is_violated(verdicts, Property::NoDeadlock) {
+            RunVerdict::NotJudged
         } else if all().any(Verdict::is_violated) {
             let is_intact =
                 matches!(data, DataOutcome::Intact | DataOutcome::IntactUntil(_)) && !was_cut_off_at_work(history);
@@ -56,7 +60,8 @@ impl RunVerdict {
             if is_intact && was_at_risk { RunVerdict::DataSafe } else { RunVerdict::LockViolated }
         } else if all().any(|verdict| *verdict == Verdict::Unknown) {
             RunVerdict::Unknown
-        } else if all().all(|verdict| *verdict != Verdict::Holds) {
+        } else if verdicts.iter().all(|(it, verdict)| *verdict != Verdict::Holds || *it == Property::NoOutdatedRead) {
+            // That a value was still the latest in this one timing is no test of anything.
             RunVerdict::NotTested
         } else {
             RunVerdict::NoViolations
@@ -71,6 +76,7 @@ impl RunVerdict {
                 | RunVerdict::HalfDone
                 | RunVerdict::RunsMissed
                 | RunVerdict::WorkWasted
+                | RunVerdict::NotJudged
                 | RunVerdict::DataSafe
                 | RunVerdict::LockViolated
         )

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use locklab_checker::{Checker, DataOutcome, Harm, Property, Situation, Violation};
+use locklab_checker::{Checker, DataOutcome, Harm, OutdatedRead, Property, Situation, Violation};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
 use locklab_history::{
@@ -80,6 +80,8 @@ pub struct RunOutcome {
     pub completed: bool,
     /// The harm, exactly as `locklab run` finds it.
     pub harms: BTreeSet<Harm>,
+    /// What the run did that cannot be judged. It does not affect the severity.
+    pub outdated_read: Option<Box<OutdatedRead>>,
     /// Whether the run ended with a client blocked, although no fault was left to block it.
     pub is_stuck: bool,
     /// Whether a fault lasted until the end of the run.
@@ -139,7 +141,7 @@ impl RunOutcome {
 impl Classifier {
     fn new(header: &Header, goal: Goal) -> Classifier {
         let properties = Property::DATA.into_iter().chain(LIVENESS_PROPERTIES).chain([Property::MutualExclusion]);
-        let properties = properties.chain([Property::NoMissedRun, Property::NoWastedWork]);
+        let properties = properties.chain([Property::NoMissedRun, Property::NoWastedWork, Property::NoOutdatedRead]);
         Classifier {
             goal,
             checker: Checker::new(header, properties),
@@ -179,6 +181,7 @@ impl Classifier {
             overlapped: violated.contains(&Property::MutualExclusion),
             completed,
             harms: self.checker.harms(&history.header),
+            outdated_read: self.checker.outdated_read(&history.header).map(Box::new),
             is_stuck: self.is_stuck(),
             has_lasting_fault: self.has_lasting_fault(),
             is_outlasted: self.was_redelivery_obstructed
@@ -236,6 +239,7 @@ impl Classifier {
     fn is_relevant(&self, property: Property) -> bool {
         let any_violation = |predicate: fn(&Violation) -> bool| self.checker.violations(property).iter().any(predicate);
         match property {
+            Property::NoOutdatedRead => false,
             _ if self.goal == Goal::AsWritten => true,
             Property::NoMissedRun | Property::NoWastedWork => false,
             // The faulty client is not expected to make progress, so a stall counts only if the healthy client was

@@ -83,6 +83,11 @@ impl ReviewedSystem {
         self.findings.iter().find(|finding| finding.condition == condition)
     }
 
+    /// Returns the first finding with an outdated read that needs no fault, or only the file's. It rules out a pass.
+    pub fn unjudged(&self) -> Option<&ConditionResult> {
+        self.findings.iter().find(|finding| finding.condition.is_expected() && finding.unjudged_run.is_some())
+    }
+
     /// Returns whether the lease runs out during the work.
     pub fn has_short_lease(&self) -> bool {
         self.runnable().is_some_and(|measured| measured.is_lease_too_short)
@@ -99,7 +104,7 @@ impl ReviewedSystem {
     }
 
     /// Returns the properties for which an attack has something to refute: its conditions have been run, and have not
-    /// shown their kind of harm.
+    /// shown their kind of harm. An outdated read is sought wherever it would rule out a pass.
     pub(super) fn claims(&self, attack: Attack, criteria: &Criteria) -> Vec<Property> {
         let conditions = attack.conditions().into_iter().chain([Condition::NoFault]);
         let findings = Vec::from_iter(conditions.filter_map(|condition| self.finding(condition)));
@@ -113,6 +118,8 @@ impl ReviewedSystem {
         });
         properties
             .retain(|it| !findings.iter().flat_map(|finding| finding.harms.keys()).any(|harm| violates(*harm, *it)));
+        let seeks_outdated_read = attack.condition().is_expected() && self.unjudged().is_none();
+        properties.extend(seeks_outdated_read.then_some(Property::NoOutdatedRead));
         properties
     }
 
@@ -122,8 +129,9 @@ impl ReviewedSystem {
         let sticks = self.findings.iter().any(|finding| finding.condition.is_crash() && finding.has(Harm::Stuck));
         let flaws =
             self.missing_repairs + usize::from(self.has_short_lease()) + usize::from(self.rejects_without_conflict());
+        let may_pass = self.harms.is_empty() && self.unjudged().is_none();
         let (harms, rank) = (&self.harms, &mut self.rank);
-        rank.is_unacceptable = sticks || (rank.removes_lock && !harms.is_empty());
+        rank.is_unacceptable = sticks || (rank.removes_lock && !may_pass);
         rank.flaws = flaws;
         rank.without_faults = [harms.damage(Group::NoFault), harms.unfinished(Group::NoFault)];
         rank.own_damage = harms.damage(Group::Own);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use locklab_checker::Harm;
+use locklab_checker::{Harm, OutdatedRead};
 use locklab_compare::CellResult;
 use locklab_compare::sweep::{Rejection, RunOutcome, Severity, Tally};
 
@@ -19,6 +19,8 @@ pub struct ConditionResult {
     pub result: CellResult,
     /// Each harm that was seen, with the first run that did it.
     pub harms: BTreeMap<Harm, Arc<Trial>>,
+    /// The first run with an [outdated read](locklab_checker::OutdatedRead), which is not harm.
+    pub unjudged_run: Option<Arc<Trial>>,
     /// The worst run, if there was a run.
     pub worst_run: Option<Arc<Trial>>,
     /// Whether some of the ordinary runs were not made, so that the counts are lower bounds.
@@ -29,7 +31,7 @@ pub struct ConditionResult {
 impl ConditionResult {
     pub(super) fn new(condition: Condition) -> ConditionResult {
         let (result, harms, worst_run, tally) = Default::default();
-        ConditionResult { condition, result, harms, worst_run, is_partial: true, tally }
+        ConditionResult { condition, result, harms, unjudged_run: None, worst_run, is_partial: true, tally }
     }
 
     /// Returns whether a run damaged the data or repeated a call.
@@ -42,8 +44,16 @@ impl ConditionResult {
         self.harms.contains_key(&harm)
     }
 
+    /// Returns the first outdated read.
+    pub fn outdated_read(&self) -> Option<&OutdatedRead> {
+        self.unjudged_run.as_ref()?.outcome.outdated_read.as_deref()
+    }
+
     /// Counts a run that had `fault_count` faults. It is kept, and `trial` is called, only if it shows something new.
-    pub(super) fn add(&mut self, outcome: &RunOutcome, fault_count: usize, trial: impl FnOnce() -> Trial) {
+    pub(super) fn add(&mut self, outcome: &RunOutcome, fault_count: usize, trial: impl Fn() -> Trial) {
+        if outcome.outdated_read.is_some() {
+            self.unjudged_run.get_or_insert_with(|| Arc::new(trial()));
+        }
         if !self.tally.add(outcome, fault_count) {
             return;
         }
@@ -60,9 +70,10 @@ impl ConditionResult {
         }
     }
 
-    /// Adds a run from elsewhere, such as a counterexample, if it does a harm that is not known yet.
+    /// Adds a run from elsewhere, such as a counterexample, if its harm or its outdated read is not known yet.
     pub(super) fn add_harmful(&mut self, trial: &Trial) {
-        if trial.outcome.harms.iter().any(|harm| !self.has(*harm)) {
+        let is_first_unjudged = trial.outcome.outdated_read.is_some() && self.unjudged_run.is_none();
+        if is_first_unjudged || trial.outcome.harms.iter().any(|harm| !self.has(*harm)) {
             self.add(&trial.outcome, 0, || trial.clone());
         }
     }

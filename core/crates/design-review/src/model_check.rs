@@ -73,7 +73,7 @@ pub(super) enum Checked {
 pub(super) struct ModelCheck<'a> {
     pub measured: &'a MeasuredSystem,
     pub attack: Attack,
-    /// The kinds of harm to look for.
+    /// What to look for.
     pub properties: Vec<Property>,
     /// Is told the number of new states now and then, and says whether to stop.
     pub is_stopped: &'a mut dyn FnMut(usize) -> bool,
@@ -207,7 +207,8 @@ impl ModelCheck<'_> {
         (result, search.states())
     }
 
-    /// Judges a counterexample like any other run, and returns it if its harm counts.
+    /// Judges a counterexample like any other run, and returns it if its harm counts or it has the outdated read that
+    /// was sought.
     fn judge(
         &self,
         workload: &Workload,
@@ -223,7 +224,8 @@ impl ModelCheck<'_> {
         let mut outcome = workload.outcome(&found.replay(search.plan()));
         // The run may be cut off at the violation, when other work only seems to be unfinished.
         outcome.harms.retain(|harm| violates(*harm, found.property));
-        (!outcome.harms.is_empty()).then(|| Trial {
+        let is_unjudged = found.property == Property::NoOutdatedRead && outcome.outdated_read.is_some();
+        (is_unjudged || !outcome.harms.is_empty()).then(|| Trial {
             scenario,
             choices: recorded_choices(found.choices.clone()),
             outcome: with_severity(outcome),

@@ -144,7 +144,7 @@ impl Review {
             Outcome::Runs(new) => {
                 let finding = self.finding_mut(index, new.condition);
                 let old = std::mem::replace(finding, *new);
-                old.harms.values().for_each(|trial| finding.add_harmful(trial));
+                old.harms.values().chain(&old.unjudged_run).for_each(|trial| finding.add_harmful(trial));
                 self.add_regressions(index, old.condition);
             }
             Outcome::ModelCheck(attack, Checked::Confirmed) => entry.withstood.push(attack),
@@ -182,9 +182,9 @@ impl Review {
         entry.findings.iter().filter(|it| !it.is_partial || it.has_damage()).count() == self.conditions.len()
     }
 
-    /// Returns whether a design has had every test, and has no flaw, no harm and no missing verdict.
+    /// Returns whether a design has had every test, and has no flaw, no harm, no missing verdict and nothing unjudged.
     pub fn passes(&self, entry: &ReviewedSystem) -> bool {
-        self.passes_runs(entry) && self.is_confirmed(entry)
+        self.passes_runs(entry) && self.is_confirmed(entry) && entry.unjudged().is_none()
     }
 
     /// Returns whether the model checker has attacked all that the ordinary runs of a design have passed.
@@ -325,7 +325,7 @@ impl Review {
         wait_for(tasks)
     }
 
-    /// Like [`Review::passes`], but the model checker may not have confirmed it.
+    /// Like [`Review::passes`], but the model checker may not have confirmed it, and it may be unjudged.
     pub(super) fn passes_runs(&self, entry: &ReviewedSystem) -> bool {
         let fails = |finding| self.criteria.harm(finding).is_some() || self.criteria.is_open(finding);
         self.is_complete(entry) && entry.rank.flaws == 0 && !entry.findings.iter().any(fails)

@@ -127,13 +127,20 @@ impl System {
         self.updated_resources().iter().any(|resource| resource.kind == kind)
     }
 
-    /// Iterates over the clients whose steps can do damage. A lone `call` can only if something may repeat it.
+    /// Iterates over the clients whose steps can do damage. A lone `call` can only if something may repeat it, or may
+    /// change what its client has read.
     pub fn writers(&self) -> impl Iterator<Item = &ClientSettings> {
         let is_job = self.is_job();
         self.scenario.clients.iter().filter(move |client| match effect_steps(client)[..] {
             _ if client.does_work(&self.scenario.resources) => true,
             [] => false,
-            [ClientStep::Call] => is_job || can_repeat(client) || client.operation.is_some(),
+            [ClientStep::Call] => {
+                let mut inputs = self.scenario.inputs(&client.steps, client.cell).into_iter();
+                is_job
+                    || can_repeat(client)
+                    || client.operation.is_some()
+                    || inputs.any(|it| self.scenario.is_updated(it))
+            }
             _ => true,
         })
     }

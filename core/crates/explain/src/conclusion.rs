@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use locklab_checker::{Metrics, Property, Report, RunState, Verdict, Violation, describe_work_overlaps, effect_name};
+use locklab_checker::{
+    Metrics, OutdatedRead, Property, Report, RunState, Verdict, Violation, describe_work_overlaps, effect_name,
+};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
 use locklab_history::{Guard, Header, History};
@@ -174,6 +176,9 @@ fn summarize_violations(header: &Header, all: &[Violation], metrics: &Metrics, s
         }
         Property::NoOverlap | Property::NoWastedWork => {
             tr!("As a result, {overlaps}.", overlaps = describe_work_overlaps(header, all))
+        }
+        Property::NoOutdatedRead => {
+            tr!("At {from}, {clause}.", from = violation.from, clause = OutdatedRead::new(violation, header)?.clause())
         }
         Property::Fairness => tr!(
             "At {from}, {first} acquired the lock ahead of {second}, which had waited longer. This exceeded the lock's fairness bound.",

@@ -308,6 +308,9 @@ pub struct ClientInfo {
     /// The effects of each of its operations, in the order of its steps.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub effects: Vec<PlannedEffect>,
+    /// Its *inputs*: the cells that it reads before a call or an update, and that none of its steps updates.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub inputs: Vec<CellId>,
     /// The name of its [named operations](OperationId::Named), if it has them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub operation: Option<String>,

@@ -1,5 +1,6 @@
 //! Looks up a scenario's cells, and the servers that store them.
 
+use std::collections::BTreeSet;
 use std::iter::repeat_n;
 use std::sync::Arc;
 
@@ -75,6 +76,25 @@ impl Scenario {
     /// Returns the job that a client runs, if any.
     pub fn job_of(&self, client: &ClientSettings) -> Option<CellId> {
         client.cells_in_use().find(|cell| self.cell(*cell).is_some_and(|(_, it)| it.kind == ResourceKind::Job))
+    }
+
+    /// Returns the [inputs](locklab_history::ClientInfo::inputs) of a client with these steps and this `own` cell.
+    ///
+    /// A `for-update` read of a row that nobody updates is only a lock, and not an input.
+    pub fn inputs(&self, steps: &[ClientStep], own: CellId) -> Vec<CellId> {
+        let before_last_effect = &steps[..steps.iter().rposition(|step| step.is_effect()).unwrap_or(0)];
+        let reads = before_last_effect.iter().filter_map(|step| match *step {
+            ClientStep::Read { cell, for_update } => Some((cell.unwrap_or(own), for_update)),
+            _ => None,
+        });
+        let inputs =
+            reads.filter(|(cell, for_update)| !updates(steps, own, *cell) && (!for_update || self.is_updated(*cell)));
+        Vec::from_iter(BTreeSet::from_iter(inputs.map(|(cell, _)| cell)))
+    }
+
+    /// Returns whether any client updates a cell.
+    pub fn is_updated(&self, cell: CellId) -> bool {
+        self.clients.iter().any(|client| updates(&client.steps, client.cell, cell))
     }
 
     /// Returns whether any resource is in this kind of store.
@@ -154,6 +174,10 @@ impl ClientSettings {
     pub fn does_work(&self, resources: &[ResourceSettings]) -> bool {
         is_work(resources, self.cell)
     }
+}
+
+fn updates(steps: &[ClientStep], own: CellId, cell: CellId) -> bool {
+    steps.iter().any(|step| step.is_update() && step.cell(own) == Some(cell))
 }
 
 /// Returns whether `cell` is work, and so has no data.

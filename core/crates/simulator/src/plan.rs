@@ -474,7 +474,7 @@ fn header(
         has_watchdog: params.iter().any(|params| spec.build(params, Identity::new("")).supports(Capability::Watchdog)),
         guarantees: spec.guarantees,
         liveness_timeout: scenario.liveness_timeout.unwrap_or(default_liveness_timeout),
-        clients: clients.iter().map(client_info).collect(),
+        clients: clients.iter().map(|client| client_info(scenario, client)).collect(),
         nodes: names
             .iter()
             .enumerate()
@@ -491,12 +491,13 @@ fn header(
     }
 }
 
-fn client_info(client: &ClientPlan) -> ClientInfo {
+fn client_info(scenario: &Scenario, client: &ClientPlan) -> ClientInfo {
     let series = &client.worker.requests.series;
     ClientInfo {
         name: client.worker.name.to_string(),
         cell: (client.cell != CellId(0)).then_some(client.cell),
         effects: client.worker.requests.effects(),
+        inputs: scenario.inputs(&client.worker.steps, client.cell),
         standby_for: client.standby_for,
         operation: matches!(series.first, OperationId::Named { .. }).then(|| series.name.to_string()),
     }

@@ -162,6 +162,10 @@ fn highlight(index: usize, report: &Report, header: &Header) -> Highlight {
         effect: violation.effect,
         resource: match violation.effect {
             Some(effect) if effect.step.cell.is_none() => Some(LaneOwner::ThirdParty),
+            // Its `cell` is the one that was read, but it happens at the one that is updated.
+            Some(effect) if violation.property == Property::NoOutdatedRead => {
+                effect.step.cell.map(|cell| cell_owner(header, cell))
+            }
             _ => violation.cell.map(|cell| cell_owner(header, cell)),
         },
         label: tr!("{name}{involved}{duration}", name, involved, duration = rounded),
@@ -265,6 +269,10 @@ fn describe(violation: &Violation, report: &Report, header: &Header, clients: &[
             } else {
                 tr!("{clients} both run {work}", clients, work)
             }
+        }
+        Property::NoOutdatedRead => {
+            let cell = header.cell_name(violation.cell.unwrap_or_default());
+            tr!("{second} has changed {cell}, and {first} has not seen that", first, second, cell)
         }
         Property::Fairness => tr!("{first} overtakes {second}", first, second),
     }

@@ -70,6 +70,9 @@ pub fn PropertyList(properties: &PropertyListProperties) -> Html {
         <section class={classes!("card", "properties", verdict_style(run.report.ending()).1)}>
             { sum(run, *language) }
             { violations(run, *language) }
+            if let Some(unchecked) = run.report.unchecked(&run.history.header) {
+                <p class="small">{ unchecked.in_language(*language).to_owned() }</p>
+            }
             { row(messages.unknown, "is-unknown", Verdict::Unknown) }
             if let Some(reason) = &run.report.untracked {
                 <p class="small">{ reason.in_language(*language).to_owned() }</p>

@@ -2,7 +2,7 @@
 //!
 //! A [`Bound`] is a limit on the runs that the search covered, and a [`Situation`] is something that a run can reach.
 
-use locklab_checker::{Property, Situation};
+use locklab_checker::{Property, RunVerdict, Situation};
 use locklab_i18n::{Text, tr};
 use locklab_search::Bound;
 
@@ -24,6 +24,12 @@ impl ExploreReport {
             }
             None => self.conclusion(),
         }
+    }
+
+    /// Says what the search saw but cannot judge, apart from what its headline says.
+    pub fn unchecked(&self) -> Option<Text> {
+        let read = self.counterexamples().find_map(|(_, example)| example.outdated_read.as_ref())?;
+        Some(if self.run_verdict == RunVerdict::NotJudged { read.hint() } else { read.sentences() })
     }
 
     /// Says why properties are unknown.

@@ -188,6 +188,11 @@ fn effect_on_data(results: &[PropertyResult], coverage: &CoverageReport, header:
     {
         return RunVerdict::WorkWasted;
     }
+    if verdict(Property::NoOutdatedRead) == SearchVerdict::Violated
+        && verdict(Property::NoDeadlock) != SearchVerdict::Violated
+    {
+        return RunVerdict::NotJudged;
+    }
     let is_safe = Property::INTEGRITY.into_iter().map(verdict).max() == Some(SearchVerdict::Holds);
     let may_be_half_done =
         Property::AllOrNothing.applies_to(header) && verdict(Property::AllOrNothing) == SearchVerdict::Unknown;

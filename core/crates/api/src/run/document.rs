@@ -156,6 +156,8 @@ fn write_full_causes(doc: &mut Document, causes: &[RootCause]) {
 pub struct Verdicts<'a> {
     /// The violated properties.
     pub violated: Vec<Property>,
+    /// What was seen or read, but not judged. It stands in for a violation of [`Property::NoOutdatedRead`].
+    pub unchecked: Option<Text>,
     /// The properties that could not be decided.
     pub unknown: Vec<Property>,
     /// The reasons that they could not be decided.
@@ -176,6 +178,7 @@ impl Verdicts<'_> {
     /// The other verdicts and the coverage are in a full report, and in a short one if nothing was tested.
     pub fn write(&self, doc: &mut Document) {
         self.write_violations(doc);
+        doc.field(TextTone::Warning.text(tr!("Unchecked")), self.unchecked.clone().unwrap_or_default());
         doc.field_with(TextTone::Warning.text(tr!("Unknown")), |doc| {
             doc.paragraph(property_list(&self.unknown));
             self.unknown_reasons.iter().for_each(|reason| doc.paragraph(reason));
@@ -189,10 +192,11 @@ impl Verdicts<'_> {
     }
 
     fn write_violations(&self, doc: &mut Document) {
+        let violated = Vec::from_iter(self.violated.iter().copied().filter(|it| *it != Property::NoOutdatedRead));
         if !doc.is_full() {
-            return doc.field(TextTone::Error.text(tr!("Violations")), property_list(&self.violated));
+            return doc.field(TextTone::Error.text(tr!("Violations")), property_list(&violated));
         }
-        for property in &self.violated {
+        for property in violated {
             doc.field_with(TextTone::Error.text(tr!("Violation")), |doc| {
                 doc.paragraph(tr!("{name} [{id}]", name = property.violation(), id = property.name()));
                 doc.paragraph(tr!("Property: {rule}", rule = property.description()));
@@ -250,6 +254,7 @@ fn write_findings(doc: &mut Document, run: &CheckedRun) {
     let verdicts = Verdicts {
         overall: run.report.run_verdict,
         violated: run.report.violated().collect(),
+        unchecked: run.report.unchecked(&run.history.header),
         unknown: run.report.properties_with(&Verdict::Unknown),
         unknown_reasons: run.report.untracked.iter().cloned().collect(),
         holding: run.report.properties_with(&Verdict::Holds),

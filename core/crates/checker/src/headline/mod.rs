@@ -53,6 +53,7 @@ impl Report {
                 (title, Some(self.describe_harm(history)))
             }
             (Ending::Blocked, _) => (tr!("Lock stuck"), self.describe(Property::NoDeadlock, history)),
+            (Ending::NotJudged, _) => (title, self.describe(Property::NoOutdatedRead, history)),
             (Ending::LockFailed | Ending::IntactByLuck, setback) => {
                 (title, setback::append(self.describe_worst(history), setback, &history.header))
             }
@@ -123,9 +124,12 @@ impl Report {
             Ending::Corrupted | Ending::HalfDone | Ending::Guarded | Ending::Clean | Ending::InDoubt(Doubt::Late) => {
                 None
             }
-            Ending::RunsMissed | Ending::Blocked | Ending::LockFailed | Ending::WorkWasted | Ending::IntactByLuck => {
-                self.pending_caveat()
-            }
+            Ending::RunsMissed
+            | Ending::Blocked
+            | Ending::LockFailed
+            | Ending::WorkWasted
+            | Ending::NotJudged
+            | Ending::IntactByLuck => self.pending_caveat(),
             Ending::Undecided => Some(self.why_undecided()),
             Ending::NotTested if is_exclusion_untested && !self.coverage.has_reached(Situation::Acquisition) => {
                 Some(tr!("no client acquired the lock"))

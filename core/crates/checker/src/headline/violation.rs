@@ -30,6 +30,7 @@ impl Report {
             Property::NoMissedRun => self.missed_runs(header),
             Property::NoWastedWork => self.waste(header),
             Property::NoOverlap => work_wording::describe_work_overlaps(header, violations),
+            Property::NoOutdatedRead => self.outdated_read(header)?.clause(),
             Property::NoDeadlock => deadlock(first, &names, history),
             Property::MutualExclusion => {
                 match first.lock.and_then(|lock| header.locks.get(usize::from(lock.0))?.permits) {

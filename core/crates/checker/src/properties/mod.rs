@@ -11,6 +11,7 @@ pub mod foreign_release;
 pub mod leak;
 pub mod mutual_exclusion;
 pub mod no_deadlock;
+pub mod outdated_read;
 pub mod overlap;
 pub mod overrun;
 pub mod progress;

@@ -61,9 +61,12 @@ impl DesignReport {
 
     pub(super) fn tone(&self) -> TextTone {
         match self.recommendation.action {
+            RecommendationKind::NotJudged if self.contrast.is_none() => TextTone::Warning,
             _ if !self.recommendation.passes => TextTone::Error,
             RecommendationKind::Stay => TextTone::Success,
-            RecommendationKind::Change | RecommendationKind::Undecided => TextTone::Warning,
+            RecommendationKind::Change | RecommendationKind::NotJudged | RecommendationKind::Undecided => {
+                TextTone::Warning
+            }
         }
     }
 
@@ -139,7 +142,11 @@ impl DesignReport {
 impl DesignCell {
     fn write(&self, doc: &mut Document) {
         doc.field_with(&self.title, |doc| {
-            doc.paragraph(if self.is_partial { self.result.verdict.title() } else { self.result.summary() });
+            doc.paragraph(match &self.outdated_read {
+                Some(read) if self.harms.is_empty() => tr!("not judged: {clause}", clause = read.clause()),
+                _ if self.is_partial => self.result.verdict.title(),
+                _ => self.result.summary(),
+            });
             let shows_wait = self.result.longest_wait > Span::ZERO && self.result.corrupted == 0;
             let wait = self.result.longest_wait;
             doc.paragraph(if shows_wait { tr!("Longest wait for the lock: {wait}", wait) } else { Text::default() });

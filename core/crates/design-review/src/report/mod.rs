@@ -24,4 +24,5 @@ mod remaining;
 mod risk;
 mod rounding;
 mod tables;
+mod unjudged;
 mod wording;

@@ -102,6 +102,7 @@ fn own_faults(review: &Review) -> Option<Text> {
     }
     // Until the search ends, a run that harms another design may still harm this one.
     let are_safe = review.is_decided()
+        && current.unjudged().is_none()
         && [Condition::AsWritten, Condition::WorstMoment].into_iter().all(|condition| {
             current
                 .finding(condition)

@@ -10,13 +10,13 @@ use locklab_scenario::{DuplicateCost, StatedKeys};
 use locklab_view::document::Remark;
 use serde::Serialize;
 
-use super::Contrast;
 use super::assumptions::assumptions;
 use super::problem::problem;
 use super::purpose::purpose;
 use super::remaining::remaining;
 use super::risk::harm_phrase;
 use super::wording::{any_run, list, paragraph, title};
+use super::{Contrast, unjudged};
 use crate::{Condition, Review, ReviewedSystem};
 
 /// What a team should do.
@@ -52,6 +52,8 @@ pub enum RecommendationKind {
     Stay,
     /// Make the edits.
     Change,
+    /// No edit is recommended, but the design has an outdated read, which may or may not matter.
+    NotJudged,
     /// The review was stopped. The edits are those of the best design that was tested in full.
     Undecided,
 }
@@ -72,6 +74,7 @@ impl Recommendation {
         let (current, best) = (&review.entries[0], &review.entries[review.best()]);
         let action = match best.system.changes[..] {
             _ if !review.is_decided() => RecommendationKind::Undecided,
+            [] if best.unjudged().is_some() => RecommendationKind::NotJudged,
             [] => RecommendationKind::Stay,
             _ => RecommendationKind::Change,
         };
@@ -83,6 +86,13 @@ impl Recommendation {
         let measured = best.runnable().expect("the best design has been run");
         let defect = best.system.takes_lock().then(|| measured.lock_defect()).flatten();
         let assumed_edits = best.system.assumptions().into_iter();
+        let (mut reasons, mut risks) = (problem(review, contrast, stated), remaining(review, best, defect.as_ref()));
+        match (unjudged::describe(best), action) {
+            (None, _) => {}
+            (Some(text), RecommendationKind::NotJudged) if contrast.is_none() => reasons.insert(0, text),
+            (Some(text), _) if best.unjudged().is_some() => risks.insert(0, text),
+            (Some(text), _) => risks.insert(risks.len() - 1, text),
+        }
         Recommendation {
             action,
             edits: best.system.changes.iter().enumerate().map(describe).collect(),
@@ -92,10 +102,10 @@ impl Recommendation {
                 Some(_) => tr!("{summary}; the lock itself has a defect", summary = summary(review, best)),
                 None => summary(review, best),
             },
-            reasons: problem(review, contrast, stated),
+            reasons,
             result: result(review, best, contrast).unwrap_or_default(),
             fallback: fallback(review),
-            remaining: not_tried(review).into_iter().chain(remaining(review, best, defect.as_ref())).collect(),
+            remaining: not_tried(review).into_iter().chain(risks).collect(),
             relies_on: assumptions(review, measured, stated),
         }
     }
@@ -104,8 +114,8 @@ impl Recommendation {
 fn summary(review: &Review, best: &ReviewedSystem) -> Text {
     let current = &review.entries[0].system;
     let advice = advice(current, &best.system);
-    let summary = match (review.is_decided(), review.passes(best)) {
-        (true, true) => tr!("Recommendation: {advice}", advice),
+    let is_harmless = review.passes_runs(best) && review.is_confirmed(best);
+    let summary = match (review.is_decided(), is_harmless) {
         (true, false)
             if best.system.changes.is_empty()
                 && best.finding(Condition::NoFault).is_some_and(|it| review.criteria.harm(it).is_some()) =>
@@ -113,7 +123,18 @@ fn summary(review: &Review, best: &ReviewedSystem) -> Text {
             tr!("No cure found: your design fails even without a fault")
         }
         (true, false) if best.rank.is_unacceptable => tr!("No cure found: a crash leaves your lock stuck"),
-        (true, false) => tr!("Best option, though a risk remains: {advice}", advice),
+        (true, _) => match (unjudged::obstacle(best), &best.system.changes[..], is_harmless) {
+            (None, _, true) => tr!("Recommendation: {advice}", advice),
+            (None, _, false) => tr!("Best option, though a risk remains: {advice}", advice),
+            (Some(clause), [], true) => tr!("Not judged: {clause}", clause),
+            (Some(clause), [], false) => tr!("Not judged, and a risk remains: {clause}", clause),
+            (Some(clause), _, true) => {
+                tr!("Recommendation: {advice}. Even then, one thing is not judged: {clause}", advice, clause)
+            }
+            (Some(clause), _, false) => {
+                tr!("Best option, though a risk remains: {advice}. Not judged: {clause}", advice, clause)
+            }
+        },
         (false, _) if best.system.changes.is_empty() => tr!("Stopped early: no better design is confirmed yet"),
         (false, _) => tr!("Stopped early. Best so far: {advice}", advice),
     };
@@ -156,7 +177,7 @@ fn fallback(review: &Review) -> Option<Remark> {
     let is_part_of_best = next.ids.iter().all(|id| review.entries[review.best()].ids.contains(id));
     let risk = match next.findings.iter().filter_map(|finding| review.criteria.harm(finding)).min() {
         Some(harm) => tr!("That design can still {harm}.", harm = harm_phrase(harm, &next.system)),
-        None if review.passes_runs(next) => Text::default(),
+        None if review.passes_runs(next) && next.unjudged().is_none() => Text::default(),
         None => tr!("That design does not pass every test."),
     };
     let text = paragraph([

@@ -56,15 +56,7 @@ impl Risk {
 
     /// Names the faults, as in "a long pause, a failover or a network fault".
     pub fn faults(&self, system: &System) -> Text {
-        let modes = Vec::from_iter(self.conditions.iter().filter_map(|condition| condition.mode()));
-        if modes.is_empty() {
-            return match self.conditions.contains(&Condition::AsWritten) {
-                true => tr!("the faults in your file"),
-                false => tr!("your faults at a worse moment"),
-            };
-        }
-        let families = modes.chunk_by(|left, right| Family::of(*left) == Family::of(*right));
-        join_with_or(families.map(|modes| fault_name(modes, system)).collect())
+        fault_names(&self.conditions, system)
     }
 
     /// States the risk in a sentence.
@@ -99,6 +91,19 @@ impl Family {
             }
         }
     }
+}
+
+/// See [`Risk::faults`].
+pub(super) fn fault_names(conditions: &[Condition], system: &System) -> Text {
+    let modes = Vec::from_iter(conditions.iter().filter_map(|condition| condition.mode()));
+    if modes.is_empty() {
+        return match conditions.contains(&Condition::AsWritten) {
+            true => tr!("the faults in your file"),
+            false => tr!("your faults at a worse moment"),
+        };
+    }
+    let families = modes.chunk_by(|left, right| Family::of(*left) == Family::of(*right));
+    join_with_or(families.map(|modes| fault_name(modes, system)).collect())
 }
 
 /// Returns a harm as the verb phrase after "can". In Chinese it is the clause after 导致.

@@ -4,7 +4,7 @@
 //! result under one [`Condition`]: no fault, the faults in the file, or a standard failure mode such as a failover.
 
 use locklab_api::{Error, LoadedScenario, PreparedRun, StopReason, history_checksum};
-use locklab_checker::Harm;
+use locklab_checker::{Harm, OutdatedRead};
 use locklab_compare::CellResult;
 use locklab_edits::System;
 use locklab_edits::wording::design_name;
@@ -106,6 +106,9 @@ pub struct DesignCell {
     pub is_harm: bool,
     /// The kinds of harm that were seen, whether they matter or not.
     pub harms: Vec<Harm>,
+    /// The first outdated read that was seen, which is not judged.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub outdated_read: Option<OutdatedRead>,
     /// Whether the model checker's search under this condition was cut short.
     pub is_search_cut_short: bool,
     /// Whether the runs ended once the verdict was certain, so that the counts are lower bounds.
@@ -115,7 +118,7 @@ pub struct DesignCell {
     /// The verdict and the run counts.
     #[serde(flatten)]
     pub result: CellResult,
-    /// The replay code of the worst run, if there was a run.
+    /// The replay code of the worst run, if there was a run. Without harm, that is one with the outdated read.
     pub replay_code: Option<String>,
 }
 
@@ -204,11 +207,15 @@ impl DesignCell {
             is_failure_mode: !condition.is_expected(),
             is_harm: finding.is_some_and(|finding| review.criteria.harm(finding).is_some()),
             harms: finding.into_iter().flat_map(|finding| finding.harms.keys().copied()).collect(),
+            outdated_read: finding.and_then(|finding| finding.outdated_read().cloned()),
             is_search_cut_short: entry.cut_short.contains(&condition),
             is_partial: finding.is_none_or(|finding| finding.is_partial),
             title: wording::title(condition),
             result: finding.map(|finding| finding.result.clone()).unwrap_or_default(),
-            replay_code: finding.and_then(|finding| replay_code(&entry.system, finding.worst_run.as_ref()?)),
+            replay_code: finding.and_then(|finding| {
+                let unjudged = finding.unjudged_run.as_ref().filter(|_| finding.harms.is_empty());
+                replay_code(&entry.system, unjudged.or(finding.worst_run.as_ref())?)
+            }),
         }
     }
 }

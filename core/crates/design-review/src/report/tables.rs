@@ -71,12 +71,15 @@ impl DesignReport {
     }
 
     /// If a duplicate only wastes work, damage is a mere warning, so a stuck lock takes precedence over it.
-    fn label(&self, DesignCell { result, is_partial, harms, .. }: &DesignCell) -> Inline {
+    fn label(&self, DesignCell { result, is_partial, harms, outdated_read, .. }: &DesignCell) -> Inline {
         let is_waste = self.duplicate == DuplicateCost::WastesWork;
         let tone = match &result.verdict {
             _ if *is_partial && result.runs == 0 => return TextTone::Muted.text("-"),
             _ if is_waste && result.stuck > 0 => return TextTone::Error.text(CellVerdict::Stuck.title()),
             _ if is_waste && harms.contains(&Harm::Waste) => return TextTone::Warning.text(tr!("duplicate")),
+            CellVerdict::Safe | CellVerdict::Unavailable if outdated_read.is_some() => {
+                return TextTone::Warning.text(tr!("not judged"));
+            }
             CellVerdict::Safe => TextTone::Success,
             CellVerdict::Corrupted | CellVerdict::HalfDone | CellVerdict::Stuck => TextTone::Error,
             CellVerdict::NotApplicable { .. } => TextTone::Muted,

@@ -47,6 +47,7 @@ impl<'a> Analysis<'_, 'a> {
             Property::Progress | Property::Available => self.explain_stall(violation),
             Property::NoWastedWork if !violation.is_work_overlap() => self.explain_waste(violation),
             Property::NoOverlap | Property::NoWastedWork => self.explain_work_overlap(violation),
+            Property::NoOutdatedRead => None,
             Property::Fairness => liveness::overtaking(self.trace, violation),
         }
     }

@@ -85,7 +85,8 @@ pub fn all_causes(trace: &Trace, report: &Report) -> Vec<RootCause> {
 /// Returns the causes of the violations, followed by all findings that need no violation.
 fn candidates<'a>(analysis: &Analysis<'_, 'a>) -> Vec<Candidate<'a>> {
     let mut candidates = Vec::new();
-    for (_, verdict) in &analysis.report.verdicts {
+    // An outdated read is not known to be wrong, so nothing is blamed for it.
+    for (_, verdict) in analysis.report.verdicts.iter().filter(|(it, _)| *it != Property::NoOutdatedRead) {
         for violation in verdict.violations().iter().take(MAX_TRACED) {
             candidates.push(Candidate { finding: analysis.diagnose(violation), violation: Some(violation.clone()) });
         }

@@ -204,6 +204,7 @@ fn pause_gives_replayable_counterexamples() {
         no-wasted-work: not applicable
         fairness: not applicable
         no-overlap: not applicable
+        no-outdated-read: not applicable
     "#]]
     .assert_eq(&summary(&search));
     for (property, answer) in search.answers() {
@@ -239,6 +240,7 @@ fn lease_tolerates_a_crash() {
         no-wasted-work: not applicable
         fairness: not applicable
         no-overlap: not applicable
+        no-outdated-read: not applicable
     "#]]
     .assert_eq(&summary(&search("token-lua", "crash=1", &Property::ALL)));
 }

@@ -60,6 +60,7 @@ impl From<Ending> for TextTone {
             Ending::Corrupted | Ending::HalfDone | Ending::RunsMissed | Ending::Blocked => TextTone::Error,
             Ending::LockFailed
             | Ending::WorkWasted
+            | Ending::NotJudged
             | Ending::IntactByLuck
             | Ending::Undecided
             | Ending::NotTested

@@ -31,7 +31,9 @@ impl From<Ending> for ResultMark {
                 ResultMark::Failed
             }
             Ending::WorkWasted | Ending::IntactByLuck => ResultMark::Risky,
-            Ending::Undecided | Ending::NotTested | Ending::GuardedInDoubt | Ending::InDoubt(_) => ResultMark::Unknown,
+            Ending::NotJudged | Ending::Undecided | Ending::NotTested | Ending::GuardedInDoubt | Ending::InDoubt(_) => {
+                ResultMark::Unknown
+            }
             Ending::Guarded | Ending::Uncontended | Ending::Clean => ResultMark::Passed,
         }
     }
@@ -61,7 +63,7 @@ impl ResultMark {
 /// Says what happened to the data and, unless it is wrong, what the lock did.
 pub(super) fn describe(history: &History, report: &Report, scene: &Scene) -> Text {
     let mut parts = match report.ending() {
-        Ending::Corrupted | Ending::HalfDone | Ending::RunsMissed | Ending::WorkWasted => {
+        Ending::Corrupted | Ending::HalfDone | Ending::RunsMissed | Ending::WorkWasted | Ending::NotJudged => {
             return report.headline(history).text();
         }
         Ending::Guarded => {

@@ -22,7 +22,9 @@ pub(super) fn evidence(scene: &Scene, violation: &Highlight) -> Vec<Point> {
     }
     for client in &violation.clients {
         points.extend(last_hold(scene, *client, start));
-        if violation.property.is_data_property() || violation.property == Property::NoWastedWork {
+        if violation.property.is_data_property()
+            || matches!(violation.property, Property::NoWastedWork | Property::NoOutdatedRead)
+        {
             points.extend(last_request(scene, *client, ExchangeTarget::Read, start));
             points.extend(last_request(scene, *client, ExchangeTarget::Write(Some(true)), start));
         }

@@ -1,0 +1,41 @@
+//! Says what a review cannot judge: an [`OutdatedRead`], or the reads that could lead to one.
+
+use locklab_checker::{OutdatedRead, unchecked_inputs};
+use locklab_i18n::{Text, tr};
+use locklab_simulator::Plan;
+
+use super::risk::fault_names;
+use super::wording::paragraph;
+use crate::{Condition, ReviewedSystem};
+
+/// Describes the outdated read that keeps a design from passing, as a clause.
+pub(super) fn obstacle(entry: &ReviewedSystem) -> Option<Text> {
+    Some(clause(entry.unjudged()?.outdated_read()?, entry))
+}
+
+/// Says what was seen of a design's inputs, and under which faults. Returns `None` if it has none.
+pub(super) fn describe(entry: &ReviewedSystem) -> Option<Text> {
+    let Some(first) = entry.findings.iter().find(|finding| finding.unjudged_run.is_some()) else {
+        let header = Plan::new(&entry.system.scenario, &entry.system.lock).ok()?.header;
+        return Some(tr!(
+            "The tests did not judge {question}. In none of them did a client act on an outdated value.",
+            question = unchecked_inputs(&header)?
+        ));
+    };
+    let (read, faults) = (first.outdated_read()?, fault_names(&[first.condition], &entry.system));
+    let event = match first.condition {
+        Condition::NoFault => tr!("In a test without any fault, {clause}.", clause = clause(read, entry)),
+        _ => tr!("In a test with {faults}, {clause}.", faults, clause = clause(read, entry)),
+    };
+    Some(paragraph([event, read.hint()]))
+}
+
+/// A test can have clients that the file does not, whose names would mean nothing to its author.
+fn clause(read: &OutdatedRead, entry: &ReviewedSystem) -> Text {
+    let scenario = entry.system.scenario.with_standbys();
+    let known = |name: &str| scenario.clients.iter().any(|client| *client.name == *name).then(|| Text::same(name));
+    read.clause_about(
+        known(&read.reader).unwrap_or_else(|| tr!("a request")),
+        known(&read.changer).unwrap_or_else(|| tr!("another request")),
+    )
+}
