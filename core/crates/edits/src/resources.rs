@@ -133,7 +133,7 @@ impl System {
     }
 
     /// Returns the `write` and `atomic` steps that update a resource.
-    fn updates_of(&self, resource: &ResourceSettings) -> Vec<ClientStep> {
+    pub(super) fn updates_of(&self, resource: &ResourceSettings) -> Vec<ClientStep> {
         let steps = self.scenario.clients.iter().flat_map(|client| self.steps_on(client, resource));
         steps.filter(|step| step.is_effect()).collect()
     }

@@ -41,9 +41,7 @@ pub fn roles(system: &System) -> Vec<Role> {
     for (id, client) in (0..).map(ClientId).zip(&system.scenario.clients) {
         // A client that only reads can still block the others.
         let takes_lock = system.takes_lock() && client.steps.iter().any(is_lock);
-        // What a client does after a read can depend on the updates of others.
-        let acts_on_read = client.steps.iter().any(|step| step.is_read()) && client.steps.contains(&ClientStep::Call);
-        if !takes_lock && !acts_on_read && !system.writers().any(|writer| writer.name == client.name) {
+        if !takes_lock && !system.writers().any(|writer| writer.name == client.name) {
             continue;
         }
         let role = Role::new(id, &system.scenario);

@@ -139,7 +139,9 @@ impl System {
                 is_job
                     || can_repeat(client)
                     || client.operation.is_some()
-                    || inputs.any(|it| self.scenario.is_updated(it))
+                    || inputs.any(|input| {
+                        !self.updates_of(&self.scenario.resources[self.scenario.resource_index(input)]).is_empty()
+                    })
             }
             _ => true,
         })

@@ -69,8 +69,7 @@ impl Scenario {
 
     /// Returns whether a client updates a cell or, if the cell is work, does it.
     pub fn updates(&self, client: &ClientSettings, cell: CellId) -> bool {
-        (client.cell == cell && client.does_work(&self.resources))
-            || client.steps.iter().any(|step| step.is_update() && step.cell(client.cell) == Some(cell))
+        (client.cell == cell && client.does_work(&self.resources)) || updates(&client.steps, client.cell, cell)
     }
 
     /// Returns the job that a client runs, if any.
@@ -93,7 +92,7 @@ impl Scenario {
     }
 
     /// Returns whether any client updates a cell.
-    pub fn is_updated(&self, cell: CellId) -> bool {
+    fn is_updated(&self, cell: CellId) -> bool {
         self.clients.iter().any(|client| updates(&client.steps, client.cell, cell))
     }
 
