@@ -136,6 +136,10 @@ impl Report {
             }
             Ending::NotTested => Some(tr!("nothing in the run could have violated a property")),
             Ending::GuardedInDoubt | Ending::InDoubt(_) => self.doubt(),
+            // Transactions that deadlock have contended for their rows.
+            Ending::Uncontended if self.coverage.has_reached(Situation::StoreError) => {
+                Some(tr!("no two clients wanted the same lock"))
+            }
             Ending::Uncontended => Some(tr!("clients never contended")),
         }
     }
