@@ -59,6 +59,13 @@ fn a_key_that_does_not_say_who_shares_it_is_an_error() {
         (shop("{cell}").replace("'atomic bob'", "'atomic bob', 'atomic stock'"), "no single cell"),
         (shop("{client}").replace("bob", "client"), "both a placeholder and a cell's name"),
         (shop("{operation}").replace("name = 'B',", "name = 'B', runs = 2,"), "each run is another operation"),
+        (
+            SHOP.replace("KEY", "keys = ['stock', '{stock}']")
+                .replacen("'lock'", "'lock stock'", 1)
+                .replacen("'lock'", "'lock {stock}'", 1)
+                .replace(", 'unlock'", ""),
+            "would have the same text",
+        ),
         (shop("lock").replace("initial = 5", "belongs_to = 'shop'"), "ann, bob"),
         (shop("lock").replace("initial = 5", "belongs_to = ['ann', 'bob']"), "different lengths"),
     ] {

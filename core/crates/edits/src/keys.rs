@@ -1,10 +1,11 @@
 //! The edits to the lock keys of a system.
 
+use locklab_history::ClientStep;
 use locklab_history::wire::LockId;
-use locklab_history::{CellId, ClientStep};
 use locklab_scenario::{ClientSettings, KeyTemplate, LockSettings, Placeholder, Scenario};
 
-use super::program::{has_lock_cycle, held_before, is_plain_write, order_locks};
+use super::deadlock::{Nesting, cycles, gates, is_named_after};
+use super::program::{acquired_key, held_before, is_plain_write, order_locks};
 
 /// Renames each key that fails to keep apart two requests for the data that relies on it.
 ///
@@ -37,7 +38,7 @@ pub(super) fn name_after_data(scenario: &mut Scenario) {
 /// No order of steps does that for `lock:{payer}` and `lock:{payee}`, because a transfer back swaps the two keys. The
 /// client then takes them together, and sorts them.
 pub(super) fn take_in_one_order(scenario: &mut Scenario) {
-    if has_lock_cycle(&scenario.with_expanded_keys()) {
+    if has_lock_cycle(scenario) {
         scenario.clients.iter_mut().for_each(order_locks);
     }
     let old = scenario.clone();
@@ -46,7 +47,7 @@ pub(super) fn take_in_one_order(scenario: &mut Scenario) {
             let ClientStep::Lock { slot, .. } = client.steps[index] else { continue };
             let inner = client.locks[usize::from(slot)].0;
             let mut held = held_before(client, index).into_iter();
-            let Some((outer, _)) = held.rfind(|(_, outer)| can_be_swapped([*outer, inner], client, &old)) else {
+            let Some((outer, _)) = held.rfind(|(at, outer)| can_be_swapped([*outer, inner], *at, client, &old)) else {
                 continue;
             };
             scenario.lock.sorts_keys = true;
@@ -57,30 +58,56 @@ pub(super) fn take_in_one_order(scenario: &mut Scenario) {
     }
 }
 
+fn has_lock_cycle(scenario: &Scenario) -> bool {
+    let mut nestings = Vec::new();
+    for (written, sorted) in scenario.clients.iter().zip(&scenario.with_expanded_keys().clients) {
+        let client = &written.clone().with_steps(sorted.steps.iter().copied());
+        for index in 0..client.steps.len() {
+            let held = held_before(client, index);
+            let Some(inner) = acquired_key(client, index).filter(|key| held.iter().all(|(_, it)| it != key)) else {
+                continue;
+            };
+            nestings.extend(held.into_iter().map(|(at, outer)| Nesting {
+                outer: scenario.key_of(outer, client),
+                inner: scenario.key_of(inner, client),
+                gates: gates(client, at, scenario),
+            }));
+        }
+    }
+    // Nobody else has a client's own key.
+    nestings.retain(|nesting| !nesting.inner.has(&Placeholder::Client));
+    !cycles(nestings, scenario, |key| scenario.cells_named_in(key).collect()).is_empty()
+}
+
 /// Returns whether a client shares `key` with every request that shares data for which it relies on the lock.
 fn protects(key: &KeyTemplate, client: &ClientSettings, scenario: &Scenario) -> bool {
+    let key = key.with_own_cell(scenario.cell(client.cell).map_or("", |(name, _)| name));
     let writes = (0..client.steps.len()).filter(|index| is_plain_write(client, *index));
     let written = writes.filter_map(|index| client.steps[index].cell(client.cell));
     let job = scenario.job_of(client);
     let mut relying = written.chain(client.does_work(&scenario.resources).then_some(client.cell)).chain(job);
-    relying.all(|cell| {
-        let shared = scenario.with_parents(cell);
+    relying.all(|cell| match scenario.with_parents(cell) {
         // Requests for one job are one operation, with the same cells.
-        let is_one_operation = job.is_some_and(|job| shared.contains(&job));
-        let names_shared_cells = scenario.cells_in_key(key, client).all(|named| shared.contains(&named));
-        !key.has(&Placeholder::Client)
-            && (is_one_operation || (names_shared_cells && !key.has(&Placeholder::Operation)))
+        shared if job.is_some_and(|job| shared.contains(&job)) => !key.has(&Placeholder::Client),
+        shared => is_named_after(&key, &shared, scenario),
     })
 }
 
-/// Returns whether two different keys of a client are the same but for the choice among the cells of one resource.
-fn can_be_swapped(keys: [LockId; 2], client: &ClientSettings, scenario: &Scenario) -> bool {
-    let first_of_resource = |cell: CellId| scenario.resources[scenario.resource_index(cell)].cells[0].clone();
-    let [one, other] = keys.map(|key| {
-        scenario.lock.keys[usize::from(key.0)].replace(|placeholder| {
-            let cell = scenario.cells_in_key(&placeholder.clone().into(), client).next()?;
-            Some(Placeholder::Cell(first_of_resource(cell)).into())
+/// Returns whether another request can take two keys of a client in the opposite order. They must be the same but for
+/// the choice among the cells of one resource, and no key that the client holds before the step `first` is common to both.
+fn can_be_swapped(keys: [LockId; 2], first: usize, client: &ClientSettings, scenario: &Scenario) -> bool {
+    let [outer, inner] = keys.map(|key| scenario.key_of(key, client));
+    let with_first_cells = |key: &KeyTemplate| {
+        key.replace(|placeholder| {
+            let cell = scenario.cells_named_in(&placeholder.clone().into()).next()?;
+            Some(Placeholder::Cell(scenario.resources[scenario.resource_index(cell)].cells[0].clone()).into())
         })
-    });
-    keys[0] != keys[1] && one == other
+    };
+    let shared =
+        |key: &KeyTemplate| Vec::from_iter(scenario.cells_named_in(key).flat_map(|cell| scenario.with_parents(cell)));
+    let is_common =
+        |gate: &KeyTemplate| [&outer, &inner].iter().all(|key| is_named_after(gate, &shared(key), scenario));
+    outer != inner
+        && with_first_cells(&outer) == with_first_cells(&inner)
+        && !gates(client, first, scenario).iter().any(is_common)
 }

@@ -144,19 +144,6 @@ pub(super) fn retry_rejected_writes(client: &mut ClientSettings) {
     }
 }
 
-/// Returns whether the clients can wait for each other's locks in a cycle.
-pub(super) fn has_lock_cycle(scenario: &Scenario) -> bool {
-    !keep_cycles(scenario.clients.iter().flat_map(nested_locks).collect()).is_empty()
-}
-
-/// Keeps the edges of a graph that are on a cycle, or lead to one.
-pub(super) fn keep_cycles<T: PartialEq>(mut edges: Vec<(T, T)>) -> Vec<(T, T)> {
-    while let Some(dead_end) = edges.iter().position(|(_, inner)| edges.iter().all(|(outer, _)| outer != inner)) {
-        edges.swap_remove(dead_end);
-    }
-    edges
-}
-
 /// Takes each lock before any held lock whose key comes later in the scenario.
 pub(super) fn order_locks(client: &mut ClientSettings) {
     for index in 0..client.steps.len() {
@@ -340,19 +327,7 @@ pub(super) fn transaction_around(steps: &[ClientStep], index: usize) -> Option<(
     (commit > index).then_some((begin, commit))
 }
 
-/// Returns each pair of a held lock and another that the client then takes.
-fn nested_locks(client: &ClientSettings) -> Vec<(LockId, LockId)> {
-    let mut pairs = Vec::new();
-    for index in 0..client.steps.len() {
-        let held = held_before(client, index);
-        if let Some(inner) = acquired_key(client, index).filter(|key| held.iter().all(|(_, outer)| outer != key)) {
-            pairs.extend(held.into_iter().map(|(_, outer)| (outer, inner)));
-        }
-    }
-    pairs
-}
-
-fn acquired_key(client: &ClientSettings, index: usize) -> Option<LockId> {
+pub(super) fn acquired_key(client: &ClientSettings, index: usize) -> Option<LockId> {
     let ClientStep::Lock { slot, .. } = client.steps[index] else { return None };
     Some(client.locks[usize::from(slot)].0)
 }

@@ -3,23 +3,17 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use locklab_history::wire::LockId;
 use locklab_history::{CellId, ClientStep, Guard, ResourceKind};
 use locklab_scenario::{ClientSettings, ResourceSettings, ResourceStore, Scenario};
 
-use super::program::{base_read, held_before, keep_cycles, locked_row, transaction_around};
+use super::deadlock::{Nesting, cycles, gates};
+use super::program::{base_read, locked_row, transaction_around};
 
 /// Sorts the statements of each transaction by row, if the clients can wait for each other's rows in a cycle.
-/// `has_lock` says whether the `lock` steps do anything. A key that all those transactions hold keeps them apart.
+/// `has_lock` says whether the `lock` steps do anything.
 pub(super) fn order_rows(scenario: &mut Scenario, has_lock: bool) {
-    let nested: Vec<NestedRows> = scenario.clients.iter().flat_map(|client| nested_rows(client, scenario)).collect();
-    let cycles = keep_cycles(nested.iter().map(|it| it.rows).collect());
-    let in_cycle = Vec::from_iter(nested.iter().filter(|it| cycles.contains(&it.rows)));
-    let Some(first) = in_cycle.first() else { return };
-    if has_lock && first.keys.iter().any(|key| in_cycle.iter().all(|other| other.keys.contains(key))) {
-        return;
-    }
-    let rows: BTreeSet<CellId> = cycles.into_iter().map(|(_, inner)| inner).collect();
+    let nested = scenario.clients.iter().flat_map(|client| nested_rows(client, scenario, has_lock)).collect();
+    let rows = BTreeSet::from_iter(cycles(nested, scenario, |row| vec![*row]).into_iter().map(|it| it.inner));
     for client in &mut scenario.clients {
         let transactions = (0..client.steps.len()).filter_map(|index| transaction_around(&client.steps, index));
         for (begin, commit) in BTreeSet::from_iter(transactions) {
@@ -53,22 +47,18 @@ pub(super) fn lock_parent(scenario: &mut Scenario) {
     }
 }
 
-/// A row that a transaction has locked and one that it locks later, with the keys that its client holds at the first.
-struct NestedRows {
-    rows: (CellId, CellId),
-    keys: Vec<LockId>,
-}
-
-fn nested_rows(client: &ClientSettings, scenario: &Scenario) -> Vec<NestedRows> {
+/// Returns each row that a transaction has locked, with one that it locks later.
+fn nested_rows(client: &ClientSettings, scenario: &Scenario, has_lock: bool) -> Vec<Nesting<CellId>> {
     let mut nested = Vec::new();
     for index in 0..client.steps.len() {
         let Some((begin, _)) = transaction_around(&client.steps, index) else { continue };
         let held = Vec::from_iter((begin..index).filter_map(|at| Some((at, locked_row(client, at, scenario)?))));
         let Some(inner) = locked_row(client, index, scenario) else { continue };
         if held.iter().all(|(_, outer)| *outer != inner) {
-            nested.extend(held.into_iter().map(|(at, outer)| NestedRows {
-                rows: (outer, inner),
-                keys: held_before(client, at).into_iter().map(|(_, key)| key).collect(),
+            nested.extend(held.into_iter().map(|(at, outer)| Nesting {
+                outer,
+                inner,
+                gates: if has_lock { gates(client, at, scenario) } else { Vec::new() },
             }));
         }
     }

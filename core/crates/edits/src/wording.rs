@@ -48,7 +48,10 @@ pub fn edit(current: &System, design: &System, change: &DesignChange) -> Text {
         DesignChange::MoveInside(MisplacedStep::Work) => tr!("do the work inside the lock"),
         DesignChange::Unlock => tr!("unlock after the work"),
         DesignChange::Exclusive => tr!("have writers take the exclusive lock"),
-        DesignChange::SameLock => tr!("make all writers of a value take the same lock"),
+        DesignChange::SameLock => same_lock(current, design),
+        DesignChange::LockOrder if design.scenario.lock.sorts_keys && !current.scenario.lock.sorts_keys => {
+            tr!("sort the keys before taking the locks")
+        }
         DesignChange::LockOrder => tr!("take the locks in one order"),
         DesignChange::RowOrder => tr!("update the rows in one order"),
         DesignChange::RepairLock => LockRepair::of(&current.lock).map(|it| (it.advice)()).unwrap_or_default(),
@@ -166,6 +169,15 @@ fn clauses(current: &System, design: &System) -> Vec<Text> {
         other => Some(edit(current, design, other)),
     });
     clauses.collect()
+}
+
+fn same_lock(current: &System, design: &System) -> Text {
+    let mut keys = design.scenario.lock.keys.iter();
+    match keys.find(|key| !current.scenario.lock.keys.contains(key)) {
+        Some(key) if key.is_literal() => tr!("use one lock key for all requests"),
+        Some(key) => tr!("name the lock key after the data (`{key}`)", key = key.to_string()),
+        None => tr!("make all writers of a value take the same lock"),
+    }
 }
 
 fn guard_edit(current: &System, design: &System, guard: Protection) -> Text {

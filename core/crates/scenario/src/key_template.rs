@@ -111,6 +111,11 @@ impl KeyTemplate {
         key
     }
 
+    /// Returns the key with the cell of this name in the place of `{cell}`.
+    pub fn with_own_cell(&self, name: &str) -> KeyTemplate {
+        self.replace(|it| (*it == Placeholder::OwnCell).then(|| Placeholder::Cell(name.into()).into()))
+    }
+
     fn push_text(&mut self, text: &str) {
         match self.0.last_mut() {
             Some(Part::Text(last)) => *last = format!("{last}{text}").into(),

@@ -58,13 +58,35 @@ impl Scenario {
         client.keys_in(&self.lock.keys)
     }
 
-    /// Iterates over the cells after which a key of this client is named.
-    pub fn cells_in_key(&self, key: &KeyTemplate, client: &ClientSettings) -> impl Iterator<Item = CellId> {
+    /// Returns a key as one client takes it: with the name of its cell in the place of `{cell}`.
+    pub fn key_of(&self, lock: LockId, client: &ClientSettings) -> KeyTemplate {
+        self.lock.keys[usize::from(lock.0)].with_own_cell(self.cell(client.cell).map_or("", |(name, _)| name))
+    }
+
+    /// Iterates over the cells that a key names.
+    pub fn cells_named_in(&self, key: &KeyTemplate) -> impl Iterator<Item = CellId> {
         key.placeholders().filter_map(|placeholder| match placeholder {
-            Placeholder::OwnCell => Some(client.cell),
             Placeholder::Cell(name) => self.cell_named(name),
-            Placeholder::Client | Placeholder::Operation => None,
+            Placeholder::OwnCell | Placeholder::Client | Placeholder::Operation => None,
         })
+    }
+
+    /// Returns two keys that mean different things, but have the same text by a coincidence of names: `stock` and
+    /// `{stock}`. A run would take them for one lock.
+    pub(crate) fn coinciding_keys(&self) -> Option<[KeyTemplate; 2]> {
+        let mut known: Vec<(String, KeyTemplate)> = Vec::new();
+        for client in &self.clients {
+            for (lock, _) in client.locks.iter().filter(|(lock, _)| usize::from(lock.0) < self.lock.keys.len()) {
+                let key = self.key_of(*lock, client);
+                let text = self.expand(&key, client);
+                match known.iter().find(|(other, _)| *other == text) {
+                    Some((_, other)) if *other != key => return Some([other.clone(), key]),
+                    Some(_) => {}
+                    None => known.push((text, key)),
+                }
+            }
+        }
+        None
     }
 
     fn expand(&self, key: &KeyTemplate, client: &ClientSettings) -> String {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use locklab_history::{CellId, ClientStep, Machine, ResourceKind};
 use locklab_locks::LockSpec;
 
-use super::{ClientSettings, FaultKind, ResourceSettings, ResourceStore, Scenario, Topology};
+use super::{ClientSettings, FaultKind, Placeholder, ResourceSettings, ResourceStore, Scenario, Topology};
 
 impl Scenario {
     /// Iterates over the name and the resource of each cell, in the order of their ids.
@@ -57,7 +57,8 @@ impl Scenario {
     /// which its keys are named.
     pub fn cells_of(&self, client: &ClientSettings) -> Vec<CellId> {
         let work = client.does_work(&self.resources).then_some(client.cell);
-        let in_keys = self.keys_of(client).flat_map(|key| self.cells_in_key(key, client));
+        let own = self.keys_of(client).any(|key| key.has(&Placeholder::OwnCell)).then_some(client.cell);
+        let in_keys = self.keys_of(client).flat_map(|key| self.cells_named_in(key)).chain(own);
         let mut cells = Vec::new();
         for cell in client.cells_in_use().chain(work).chain(in_keys) {
             if !cells.contains(&cell) {

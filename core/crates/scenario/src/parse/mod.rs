@@ -260,6 +260,7 @@ fn scenario(
         expectations,
     };
     root.report(rules::key::expanded_count(scenario.expanded_keys().len()), diagnostics);
+    root.report(rules::key::distinct_meanings(&scenario), diagnostics);
     diagnostics.is_empty().then_some(scenario)
 }
 

@@ -10,7 +10,7 @@ use locklab_i18n::{Text, tr};
 use super::limits::{MAX_EXPANDED_KEYS, MAX_KEYS};
 use crate::config::{Place, Problem, excerpt};
 use crate::resources::cells;
-use crate::{ClientSettings, KeyTemplate, Placeholder, ResourceSettings};
+use crate::{ClientSettings, KeyTemplate, Placeholder, ResourceSettings, Scenario};
 
 /// Checks the text of a key.
 pub(crate) fn key(text: &str, resources: &[ResourceSettings]) -> Option<Problem> {
@@ -47,6 +47,14 @@ pub(crate) fn expanded_count(count: usize) -> Option<Problem> {
         Problem::at_key("lock", tr!("the clients have too many different lock keys"))
             .allowed(tr!("at most {max}", max = MAX_EXPANDED_KEYS.to_string()))
     })
+}
+
+/// Checks that no two keys are the same only by a coincidence of names.
+pub(crate) fn distinct_meanings(scenario: &Scenario) -> Option<Problem> {
+    let [one, other] = scenario.coinciding_keys()?.map(|key| excerpt(&key.to_string()));
+    let problem =
+        Problem::at_key("lock", tr!("the lock keys `{one}` and `{other}` would have the same text", one, other));
+    Some(problem.hint(tr!("give one a prefix if they are different locks, or else write them alike")))
 }
 
 /// Returns the cell that `{cell}` means for a client that does not state its `cell`: the only one that it uses.

@@ -82,6 +82,7 @@ impl Scenario {
             [key] => section.check(rules::key::key(key, &self.resources))?,
             _ => section.check(rules::key::list(&Vec::from_iter(keys.iter().map(String::as_str)), &self.resources))?,
         }
+        section.check(rules::key::distinct_meanings(self))?;
         section.check(stated.iter().find_map(|key| rules::lock::has_effect("lock", key, topology, locks)))?;
         section.check(locks.iter().flat_map(|lock| rules::lock::parameter_values(&self.lock, lock)))?;
         section.check(self.lock.extra.keys().find_map(|name| rules::lock::parameter_exists(name, locks)))
