@@ -139,3 +139,38 @@ fn a_report_says_so_if_a_repeat_could_only_be_tested_on_the_last_item() {
     };
     assert!(sale(1) && !sale(5));
 }
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn two_users_deadlock_at_two_cells_although_each_has_its_own_lock() {
+    assert!(is_harmed_without_fault(&edited("row-and-key-cycle", "")));
+    assert!(!is_harmed_without_fault(&edited("row-and-key-cycle", "resource.stock.belongs_to=wallet")));
+}
+
+#[test]
+fn an_order_is_repaired_unless_a_common_key_keeps_the_requests_apart() {
+    let needs_order = |gate: &str, [one, other]: [&str; 2], settings: &str| {
+        let steps = |first, second| format!("['lock {gate}','begin','{first}','{second}','commit']");
+        let keys = format!("lock.keys=['{gate}','{{stock}}','{{promo}}']");
+        let clients = format!("buy.steps={} ; refund.steps={}", steps(one, other), steps(other, one));
+        let design = system(&edited("row-and-key-cycle", &format!("{keys} ; {clients} ; {settings}")));
+        !design.with([&DesignChange::LockOrder, &DesignChange::RowOrder]).changes.is_empty()
+    };
+    let per_user = "resource.stock.belongs_to=wallet ; resource.promo.belongs_to=wallet";
+    for inner in [["atomic stock", "atomic promo"], ["lock {stock}", "lock {promo}"]] {
+        assert!(needs_order("u:{wallet}", inner, "") && needs_order("u:{client}", inner, per_user), "{inner:?}");
+        assert!(!needs_order("shop", inner, "") && !needs_order("u:{wallet}", inner, per_user), "{inner:?}");
+    }
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn a_report_names_the_deadlock_of_a_transfer_that_does_not_retry() {
+    let names_deadlock = |reaction: &str| {
+        let steps = "A.steps=['begin','atomic payer amount=-30','atomic payee amount=30','commit']";
+        let remaining =
+            recommendation(&edited("transfer", &format!("{steps} ; A.on_write_rejected={reaction}"))).remaining;
+        remaining.iter().any(|sentence| sentence.english().contains("can deadlock"))
+    };
+    assert!(names_deadlock("stop") && !names_deadlock("retry"));
+}

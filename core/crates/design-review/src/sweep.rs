@@ -1,10 +1,12 @@
 //! The ordinary runs of a design under a condition: each fault at each event of each workload's holder.
 
 use locklab_api::replay::ChoiceSpec;
-use locklab_compare::sweep::{FAULTY_CLIENT, Rejection, RunOutcome};
+use locklab_compare::sweep::{FAULTY_CLIENT, Rejection, RunOutcome, run_once};
 use locklab_compare::{FailureMode, Inapplicable, Untested};
 use locklab_history::time::Span;
+use locklab_history::{Event, EventKind, Outcome};
 use locklab_scenario::{Fault, MessageDirection, Milestone, ResourceStore, Scenario, Trigger};
+use locklab_servers::database::SqlError;
 use locklab_simulator::planner::faults;
 
 use super::condition::Condition;
@@ -53,6 +55,20 @@ impl MeasuredSystem {
         let mut conditions = [Condition::AsWritten, Condition::WorstMoment].into_iter();
         self.system.scenario.stores_in(ResourceStore::Redis)
             && conditions.any(|it| measured.evaluate_until(it, &mut ConditionResult::has_damage).has_damage())
+    }
+
+    /// Returns whether the database ends a deadlock in any ordinary run without faults.
+    pub(super) fn can_deadlock_in_database(&self) -> bool {
+        let lock = &self.system.lock;
+        let is_deadlock = |event: &Event| {
+            let EventKind::Effect(effect) = &event.kind else { return false };
+            matches!(&effect.outcome, Outcome::Failed { error } if error.starts_with(SqlError::DEADLOCK))
+        };
+        self.workloads.iter().any(|workload| {
+            let mut runs =
+                workload.fault_free_variants().into_iter().map(|it| workload.staged(lock, Staging::Runs(None, it)));
+            runs.any(|scenario| run_once(&scenario, lock).is_ok_and(|history| history.events.iter().any(is_deadlock)))
+        })
     }
 
     /// Checks a figure such as "safe for pauses of up to 28 s" by simulation. Returns whether a fault of this `size`,

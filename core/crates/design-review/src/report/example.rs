@@ -164,7 +164,7 @@ fn differences_from_file(system: &System, trial: &Trial) -> Vec<Text> {
     });
     let rival = trial.rival().and_then(|rival| match rival {
         Rival::Different if system.is_job() => Some(tr!("a different operation uses the same data")),
-        Rival::Neighbor { .. } | Rival::Swapped(..) => shared_cells(&system.scenario, trial),
+        Rival::Neighbor { .. } | Rival::Crossing { .. } => shared_cells(&system.scenario, trial),
         Rival::Repeat => Some(tr!("the same request arrives twice")),
         Rival::Faster => Some(tr!("another request is much faster")),
         Rival::Nobody if system.is_job() => Some(tr!("no second request comes")),

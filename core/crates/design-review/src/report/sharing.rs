@@ -7,20 +7,17 @@ use locklab_i18n::{Text, tr};
 use locklab_scenario::{KeyTemplate, Placeholder, Scenario};
 
 use super::wording::paragraph;
-use crate::test_case::Rival;
+use crate::test_case::{Rival, SharedCell};
 use crate::{Review, ReviewedSystem, Trial};
 
 /// Returns a clause for each key that a system takes, such as "all requests share the lock key `orders`".
 pub(super) fn key_scopes(system: &System) -> Vec<Text> {
     let scenario = &system.scenario;
     let is_taken = |key: &&KeyTemplate| scenario.clients.iter().any(|it| scenario.keys_of(it).any(|own| own == *key));
-    scenario
-        .lock
-        .keys
-        .iter()
-        .filter(|key| system.takes_lock() && is_taken(key))
-        .map(|key| key_scope(system, key))
-        .collect()
+    let taken = scenario.lock.keys.iter().filter(|key| system.takes_lock() && is_taken(key));
+    let sorting = (system.takes_lock() && scenario.lock.sorts_keys)
+        .then(|| tr!("each request sorts its keys before it takes them"));
+    taken.map(|key| key_scope(system, key)).chain(sorting).collect()
 }
 
 /// Returns [`key_scopes`] as sentences. A key that the file omits is the usual reason for a wrong "stay".
@@ -37,25 +34,32 @@ pub(super) fn key_paragraph(system: &System, is_stated: bool) -> Text {
 /// Says how the cells of a trial's rival differ from the file's, as a clause.
 pub(super) fn shared_cells(file: &Scenario, trial: &Trial) -> Option<Text> {
     let (holder, rival) = (trial.scenario.clients.first()?, trial.scenario.clients.get(1)?);
-    match trial.rival()? {
-        Rival::Neighbor { shared, known_as, .. } if shared != known_as => Some(tr!(
+    let other_roles = match trial.rival()? {
+        Rival::Crossing { shared: [one, other], .. } if (one.cell, other.cell) == (other.known_as, one.known_as) => {
+            return Some(tr!(
+                "two requests swap {one} and {other}",
+                one = quoted(file, one.cell),
+                other = quoted(file, other.cell)
+            ));
+        }
+        rival => Vec::from_iter(partly_shared(rival)?.into_iter().filter(|it| it.cell != it.known_as)),
+    };
+    if other_roles.is_empty() {
+        let theirs = trial.scenario.cells_of(rival);
+        let common = trial.scenario.cells_of(holder).into_iter().filter(|cell| theirs.contains(cell));
+        let name = join_with_and(common.map(|cell| quoted(&trial.scenario, cell)).collect());
+        return Some(tr!("two requests have only {name} in common", name));
+    }
+    let clauses = other_roles.into_iter().map(|SharedCell { cell, known_as }| {
+        tr!(
             "{holder}'s {shared} is {rival}'s {known_as}",
             holder = &holder.name,
-            shared = quoted(file, shared),
+            shared = quoted(file, cell),
             rival = &rival.name,
             known_as = quoted(file, known_as)
-        )),
-        Rival::Neighbor { .. } => {
-            let theirs = trial.scenario.cells_of(rival);
-            let common = trial.scenario.cells_of(holder).into_iter().filter(|cell| theirs.contains(cell));
-            let name = join_with_and(common.map(|cell| quoted(&trial.scenario, cell)).collect());
-            Some(tr!("two requests have only {name} in common", name))
-        }
-        Rival::Swapped(one, other) => {
-            Some(tr!("two requests swap {one} and {other}", one = quoted(file, one), other = quoted(file, other)))
-        }
-        Rival::Peer(_) | Rival::Different | Rival::Repeat | Rival::Faster | Rival::Nobody => None,
-    }
+        )
+    });
+    Some(join_with_and(clauses.collect()))
 }
 
 /// Names `belongs_to` for each resource that a harmful test of `designs` shared without another one.
@@ -76,20 +80,31 @@ pub(super) fn splits(review: &Review, designs: &[&ReviewedSystem]) -> Vec<Text> 
     sentences
 }
 
+/// Returns the cells of a rival that may not share all of them.
+fn partly_shared(rival: Rival) -> Option<Vec<SharedCell>> {
+    match rival {
+        Rival::Neighbor { shared, .. } => Some(vec![shared]),
+        Rival::Crossing { shared, .. } => Some(shared.to_vec()),
+        Rival::Peer(_) | Rival::Different | Rival::Repeat | Rival::Faster | Rival::Nobody => None,
+    }
+}
+
+/// Names a resource of which a trial's requests had different cells, and that the shared one could belong to.
 fn split(file: &Scenario, trial: &Trial) -> Option<Text> {
-    let Rival::Neighbor { shared, .. } = trial.rival()? else { return None };
+    let shared = file.with_parents(partly_shared(trial.rival()?)?[0].cell);
     let test = &trial.scenario;
-    let theirs = test.cells_of(&test.clients[1]);
-    let own = test.cells_of(&test.clients[0]).into_iter().find(|cell| {
+    let (holder, theirs) = (&test.clients[0], test.cells_of(&test.clients[1]));
+    // It is most often what the key is named after.
+    let in_keys = test.keys_of(holder).flat_map(|key| test.cells_named_in(key));
+    let own = in_keys.chain(test.cells_of(holder)).find(|cell| {
         let resource = test.resource_index(*cell);
         let has_other_cell = theirs.iter().any(|other| test.resource_index(*other) == resource);
-        let is_other_data =
-            resource != file.resource_index(shared) && test.resources[resource].kind != ResourceKind::Job;
-        has_other_cell && is_other_data && !theirs.contains(cell)
+        let is_related = shared.iter().any(|it| file.resource_index(*it) == resource);
+        has_other_cell && !theirs.contains(cell) && !is_related && test.resources[resource].kind != ResourceKind::Job
     })?;
     Some(tr!(
-        "The tests let two requests share {shared} but use different {other}. If that cannot happen, add `belongs_to = \"{name}\"` to the resource {shared}.",
-        shared = quoted(file, shared),
+        "The tests let two requests share {shared} but use different {other}. If that cannot happen, add `belongs_to = \"{name}\"` to the resource of {shared}.",
+        shared = quoted(file, *shared.last()?),
         other = quoted(test, own),
         name = test.cell(own)?.0
     ))

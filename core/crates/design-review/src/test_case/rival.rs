@@ -6,12 +6,11 @@
 use locklab_application::RedeliveryTiming;
 use locklab_edits::role::{Role, free_name, scenario_with};
 use locklab_edits::{System, work_time};
-use locklab_history::CellId;
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
 use locklab_scenario::{ClientSettings, KeyTemplate, Placeholder, Scenario};
 
-use super::sharing::{Sharing, other_name, rename_in_keys};
+use super::sharing::{SharedCell, Sharing, other_name};
 
 /// How many times faster than the holder a [`Rival::Faster`] works.
 const SPEED_UP: u64 = 10;
@@ -29,12 +28,12 @@ pub(crate) enum Rival {
     Faster,
     /// Nobody, so nobody finishes what the holder leaves.
     Nobody,
-    /// A different operation of this `role`, for which the holder's cell `shared` is the cell that its steps call
-    /// `known_as`. Its other cells are its own: two buyers share a stock, but not the wallet whose lock would keep them
-    /// apart.
-    Neighbor { role: ClientId, shared: CellId, known_as: CellId },
-    /// The same steps for a different operation, with two cells of one resource exchanged: a transfer back.
-    Swapped(CellId, CellId),
+    /// A different operation of this `role` that shares one cell, and has its own for the others: two buyers share a
+    /// stock, but not the wallet whose lock would keep them apart.
+    Neighbor { role: ClientId, shared: SharedCell },
+    /// Like `Neighbor`, but it shares two cells, which it may take in the opposite order, as a transfer back does. With
+    /// fewer there is no deadlock, and a third could only prevent one.
+    Crossing { role: ClientId, shared: [SharedCell; 2] },
 }
 
 /// A holder and its rival. Edits keep the ids of the clients and cells, so it means the same in every design.
@@ -54,8 +53,14 @@ impl Pairing {
         let mut pairs =
             Vec::from_iter(on_same_data.flat_map(|rival| roles.iter().map(move |holder| (holder.id, rival))));
         for holder in roles {
-            let neighbors = roles.iter().flat_map(|role| neighbors(&system.scenario, holder, role));
-            pairs.extend(neighbors.chain(swaps(&system.scenario, holder)).map(|rival| (holder.id, rival)));
+            pairs.extend(
+                roles.iter().flat_map(|role| neighbors(&system.scenario, holder, role)).map(|it| (holder.id, it)),
+            );
+        }
+        for holder in roles {
+            pairs.extend(
+                roles.iter().flat_map(|role| crossings(&system.scenario, holder, role)).map(|it| (holder.id, it)),
+            );
         }
         let in_processes =
             |(holder, rival)| [false, true].map(|has_second_process| Pairing { holder, rival, has_second_process });
@@ -77,11 +82,11 @@ impl Pairing {
             Rival::Nobody => {
                 return (holder.has_effects() && !self.has_second_process).then(|| holder.scenario_alone(system));
             }
-            Rival::Neighbor { role: id, shared, known_as } => {
-                different(system, holder, role(id)?, &Sharing::only(file, &[(known_as, shared)])?)
+            Rival::Neighbor { role: id, shared } => {
+                different(system, holder, role(id)?, &Sharing::only(file, &[shared])?)
             }
-            Rival::Swapped(one, other) => {
-                different(system, holder, holder, &Sharing::only(file, &[(one, other), (other, one)])?)
+            Rival::Crossing { role: id, shared } => {
+                different(system, holder, role(id)?, &Sharing::only(file, &shared)?)
             }
         };
         if self.has_second_process {
@@ -128,22 +133,19 @@ fn competes(file: &Scenario, holder: &Role, peer: &Role) -> bool {
 
 /// Returns a neighbor for each way in which a request of `role` can share one cell that either of them updates.
 fn neighbors(file: &Scenario, holder: &Role, role: &Role) -> Vec<Rival> {
-    let mut neighbors = Vec::new();
-    for shared in file.cells_of(&holder.client) {
-        for known_as in file.cells_of(&role.client) {
-            if file.updates(&holder.client, shared) || file.updates(&role.client, known_as) {
-                neighbors.push(Rival::Neighbor { role: role.id, shared, known_as });
-            }
-        }
-    }
-    neighbors
+    let mut shared = SharedCell::all(file, &holder.client, &role.client);
+    shared.retain(|it| file.updates(&holder.client, it.cell) || file.updates(&role.client, it.known_as));
+    shared.into_iter().map(|shared| Rival::Neighbor { role: role.id, shared }).collect()
 }
 
-fn swaps(file: &Scenario, holder: &Role) -> Vec<Rival> {
-    let cells = file.cells_of(&holder.client);
-    let pairs =
-        cells.iter().enumerate().flat_map(|(index, one)| cells[..index].iter().map(move |other| (*other, *one)));
-    pairs.map(|(one, other)| Rival::Swapped(one, other)).collect()
+/// Returns the ways in which a request of `role` can share two cells. The holder's own steps cross only if those are swapped.
+fn crossings(file: &Scenario, holder: &Role, role: &Role) -> Vec<Rival> {
+    let shared = SharedCell::all(file, &holder.client, &role.client);
+    let pairs = shared.iter().flat_map(|one| shared.iter().map(|other| [*one, *other]));
+    let can_cross = |[one, other]: &[SharedCell; 2]| {
+        one.cell < other.cell && (role.id != holder.id || (one.cell, other.cell) == (other.known_as, one.known_as))
+    };
+    pairs.filter(can_cross).map(|shared| Rival::Crossing { role: role.id, shared }).collect()
 }
 
 fn different(system: &System, holder: &Role, rival: &Role, sharing: &Sharing) -> Scenario {
@@ -171,8 +173,11 @@ fn repeat(system: &System, holder: &Role, rival: &Role) -> Option<Scenario> {
     let mut scenario = scenario_with(system, &[holder, rival]);
     let name = name.cloned().or_else(|| (!is_job).then(|| client.name.clone()));
     scenario.clients.iter_mut().for_each(|client| client.operation.clone_from(&name));
+    // Both deliveries have the key of their one client.
     if is_redelivery {
-        rename_in_keys(&mut scenario, |it| (*it == Placeholder::Client).then(|| KeyTemplate::literal(&client.name)));
+        for key in &mut scenario.lock.keys {
+            *key = key.replace(|it| (*it == Placeholder::Client).then(|| KeyTemplate::literal(&client.name)));
+        }
     }
     Some(scenario)
 }

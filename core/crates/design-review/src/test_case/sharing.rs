@@ -7,36 +7,59 @@ use locklab_history::{CellId, ResourceKind};
 use locklab_locks::LockSpec;
 use locklab_scenario::{ClientSettings, KeyTemplate, Placeholder, Scenario};
 
-/// The cells that a rival shares: pairs of a cell in its steps, and the holder's cell that takes its place.
-///
-/// A transfer from `payer` to `payee` with the pair `(payer, payee)` goes from `payee` to a cell of its own.
-pub(super) struct Sharing(Vec<(CellId, CellId)>);
+/// One of the holder's cells that the rival uses too.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct SharedCell {
+    pub cell: CellId,
+    /// The cell in the rival's steps whose place it takes: the holder's `payee` can be the rival's `payer`.
+    pub known_as: CellId,
+}
+
+/// The cells that a rival shares with the holder.
+pub(super) struct Sharing(Vec<SharedCell>);
+
+impl SharedCell {
+    /// Returns each cell of `holder` in the place of each cell of `rival` that is of the same resource.
+    pub(super) fn all(file: &Scenario, holder: &ClientSettings, rival: &ClientSettings) -> Vec<SharedCell> {
+        let theirs = file.cells_of(rival);
+        let pairs = file
+            .cells_of(holder)
+            .into_iter()
+            .flat_map(|cell| theirs.iter().map(move |&known_as| SharedCell { cell, known_as }));
+        pairs.filter(|shared| shared.is_in_one_resource(file)).collect()
+    }
+
+    fn is_in_one_resource(self, file: &Scenario) -> bool {
+        file.resource_index(self.cell) == file.resource_index(self.known_as)
+    }
+}
 
 impl Sharing {
     /// Shares all of a client's cells that a different operation can. Returns `None` if there is no such cell.
     pub fn all(file: &Scenario, client: &ClientSettings) -> Option<Sharing> {
-        let shared = file.cells_of(client).into_iter().filter_map(|cell| Sharing::only(file, &[(cell, cell)]));
-        let pairs = Vec::from_iter(shared.flat_map(|sharing| sharing.0));
-        (!pairs.is_empty()).then_some(Sharing(pairs))
+        let cells = file.cells_of(client).into_iter().map(|cell| SharedCell { cell, known_as: cell });
+        let shared =
+            Vec::from_iter(cells.filter_map(|cell| Sharing::only(file, &[cell])).flat_map(|sharing| sharing.0));
+        (!shared.is_empty()).then_some(Sharing(shared))
     }
 
-    /// Shares these pairs, and the cells to which they belong. Returns `None` if a different operation cannot: because
-    /// a pair mixes two resources or is the record of a job, or because one cell would have to be two.
-    pub fn only(file: &Scenario, pairs: &[(CellId, CellId)]) -> Option<Sharing> {
-        let (mut shared, mut open) = (Vec::new(), pairs.to_vec());
-        while let Some((theirs, own)) = open.pop() {
-            if shared.contains(&(theirs, own)) {
+    /// Shares these cells, and those to which they belong. Returns `None` if a different operation cannot: because one
+    /// of them is the record of a job, or because one cell would have to be two.
+    pub fn only(file: &Scenario, cells: &[SharedCell]) -> Option<Sharing> {
+        let (mut shared, mut open) = (Vec::new(), cells.to_vec());
+        while let Some(next) = open.pop() {
+            if shared.contains(&next) {
                 continue;
             }
-            let resource = file.resource_index(own);
-            if resource != file.resource_index(theirs)
-                || file.resources[resource].kind == ResourceKind::Job
-                || shared.iter().any(|pair| pair.0 == theirs || pair.1 == own)
+            if !next.is_in_one_resource(file)
+                || file.resources[file.resource_index(next.cell)].kind == ResourceKind::Job
+                || shared.iter().any(|it| it.cell == next.cell || it.known_as == next.known_as)
             {
                 return None;
             }
-            shared.push((theirs, own));
-            open.extend(file.parent_of(theirs).zip(file.parent_of(own)));
+            shared.push(next);
+            let parents = file.parent_of(next.cell).zip(file.parent_of(next.known_as));
+            open.extend(parents.map(|(cell, known_as)| SharedCell { cell, known_as }));
         }
         Some(Sharing(shared))
     }
@@ -47,8 +70,8 @@ impl Sharing {
         let old_name = |cell: CellId| old.cell(cell).expect("a client's cell exists").0.clone();
         let mut new_names: Vec<(Arc<str>, Arc<str>)> = Vec::new();
         for cell in old.cells_of(&old.clients[1]) {
-            let new_name = match self.0.iter().find(|(theirs, _)| *theirs == cell) {
-                Some((_, shared)) => old_name(*shared),
+            let new_name = match self.0.iter().find(|shared| shared.known_as == cell) {
+                Some(shared) => old_name(shared.cell),
                 None => add_cell(scenario, old.resource_index(cell), &old_name(cell)),
             };
             new_names.push((old_name(cell), new_name));
@@ -70,7 +93,7 @@ impl Sharing {
 }
 
 /// Replaces placeholders in the keys of the second client of `scenario`. The first keeps its keys.
-pub(super) fn rename_in_keys(scenario: &mut Scenario, replacement: impl Fn(&Placeholder) -> Option<KeyTemplate>) {
+fn rename_in_keys(scenario: &mut Scenario, replacement: impl Fn(&Placeholder) -> Option<KeyTemplate>) {
     let keys = &mut scenario.lock.keys;
     for (lock, _) in &mut scenario.clients[1].locks {
         let key = keys[usize::from(lock.0)].replace(&replacement);

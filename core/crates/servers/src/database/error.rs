@@ -15,6 +15,9 @@ pub struct SqlError {
 }
 
 impl SqlError {
+    /// The SQLSTATE of a transaction that the database has aborted to end a deadlock.
+    pub const DEADLOCK: &str = "40P01";
+
     pub(super) fn new(code: &'static str, message: impl Into<String>) -> SqlError {
         SqlError { code, message: message.into() }
     }
@@ -50,7 +53,7 @@ impl SqlError {
     }
 
     pub(super) fn deadlock() -> SqlError {
-        SqlError::new("40P01", "deadlock detected")
+        SqlError::new(SqlError::DEADLOCK, "deadlock detected")
     }
 
     pub(super) fn lock_timeout() -> SqlError {

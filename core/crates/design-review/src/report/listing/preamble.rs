@@ -58,6 +58,9 @@ fn comments(old: &Side, new: &Side, lines: &[Line]) -> Vec<Text> {
             lock = lock.name
         ));
     }
+    if scenario.lock.sorts_keys && new.system.takes_lock() {
+        comments.push(tr!("-- Take the locks in the sorted order of their keys, which may not be the order below."));
+    }
     // The only cell that an edit adds is the parent row.
     if let Some(added) = new.cells.get(old.cells.len()) {
         comments.push(tr!(
