@@ -176,7 +176,7 @@ fn with_settings(mut text: String, args: &InitArgs) -> Result<String, CliError> 
             .hint(tr!("run `locklab init` without them, and edit the file that it writes")));
     }
     if let Some(choice) = choices.first() {
-        let lock = locks::find(&choice.name).map_err(|error| CliError::input(error.message()))?;
+        let lock = locks::find(&choice.name).map_err(|error| CliError::input(error.message()).hint(error.hint()))?;
         settings.insert(0, format!("lock.kind={}", lock.name));
         settings.extend(choice.guard.iter().map(|guard| format!("resource.guard={guard}")));
         let has_unused_redis = args.kind == Kind::Scenario && lock.requires != ServerRequirement::Redis;

@@ -3,6 +3,7 @@
 use std::io;
 use std::path::Path;
 
+use locklab_core::UnknownLock;
 use locklab_core::catalog::Topic;
 use locklab_core::i18n::{Text, did_you_mean};
 use locklab_core::scenario::library;
@@ -26,7 +27,7 @@ pub fn not_found(name: &str, usual: ArgumentKind) -> CliError {
         return error.hint(tr!("to review your own code, start from: locklab init {starter}", starter));
     }
     keywords::offer(&message, name, topics).unwrap_or_else(|| match usual {
-        ArgumentKind::Lock => error.hint(tr!("to see the built-in locks: locklab list locks")),
+        ArgumentKind::Lock => error.hint(UnknownLock::stand_ins()),
         _ => error.hint(list_hint()),
     })
 }

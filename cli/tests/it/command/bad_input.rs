@@ -72,7 +72,7 @@ fn unknown_lock_kind_lists_allowed_values_and_a_suggestion() {
     assert!(lines[7].starts_with("  = allowed: token-lua, "), "{}", result.stderr);
     assert_eq!(lines[6], "  = hint: did you mean \"token-lua\"?");
     let result = run_edited("kind = \"token-lua\"", "kind = \"our-own-way\"");
-    assert!(result.stderr.contains("= hint: to define a custom lock"), "{}", result.stderr);
+    assert!(result.stderr.contains("= hint: see `locklab list locks`"), "{}", result.stderr);
 }
 
 #[test]

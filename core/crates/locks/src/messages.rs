@@ -12,9 +12,15 @@ impl UnknownLock {
         tr!("unknown lock \"{name}\"", name = &self.name)
     }
 
-    /// Suggests a similar lock name, or else the list of all locks.
+    /// Suggests a similar lock name, or else [how to choose one](Self::stand_ins).
     pub fn hint(&self) -> Text {
-        self.nearest.map_or_else(|| tr!("see locklab list locks"), did_you_mean)
+        self.nearest.map_or_else(UnknownLock::stand_ins, did_you_mean)
+    }
+
+    /// Says where the locks are listed, and which of them behave like most libraries that have no model.
+    pub fn stand_ins() -> Text {
+        tr!("see `locklab list locks`; for a Redis library that is not there, the usual stand-in is `token-lua`, or \
+             `watchdog` if it renews its lease")
     }
 }
 

@@ -55,7 +55,7 @@ pub fn all_specs() -> &'static [LockSpec] {
     &SPECS
 }
 
-/// Looks up a lock by its canonical name or an alias, ignoring ASCII case.
+/// Looks up a lock by its canonical name or an alias, ignoring ASCII case. `_` stands for `-`.
 ///
 /// # Errors
 /// Fails if no lock has that name.
@@ -68,7 +68,8 @@ pub fn find(name: &str) -> Result<&'static LockSpec, UnknownLock> {
 
 /// Like [`find`], but without the costly search for a similar name.
 pub fn lookup(name: &str) -> Option<&'static LockSpec> {
-    all_specs().iter().find(|spec| names(spec).any(|known| known.eq_ignore_ascii_case(name.trim())))
+    let name = name.trim().replace('_', "-");
+    all_specs().iter().find(|spec| names(spec).any(|known| known.eq_ignore_ascii_case(&name)))
 }
 
 /// Returns the preset with this canonical name, if there is one.

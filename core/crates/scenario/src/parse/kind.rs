@@ -1,7 +1,7 @@
 //! Resolves lock names and compiles inline definitions.
 
 use locklab_i18n::{msg, tr};
-use locklab_locks::LockSpec;
+use locklab_locks::{LockSpec, UnknownLock};
 
 use crate::config::{Diagnostics, SpannedStr, unknown_name};
 use crate::rules;
@@ -39,9 +39,9 @@ pub(super) fn built_in(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Opt
     if found.is_err() {
         let names = locklab_locks::all_specs().iter().map(|spec| &*spec.name);
         let diagnostic = unknown_name(input, msg!("lock"), names, diagnostics);
-        diagnostic
-            .hint
-            .get_or_insert_with(|| tr!("to define a custom lock, put its commands in `definition` in [lock]"));
+        diagnostic.hint.get_or_insert_with(|| {
+            tr!("{stand_ins}; or put your own commands in `definition`", stand_ins = UnknownLock::stand_ins())
+        });
     }
     found.ok().cloned()
 }
