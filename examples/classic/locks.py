@@ -56,14 +56,6 @@ class GetThenDel(V3):
 class V4(V3):
     """Checks the owner and deletes atomically. The work must end before the lease does."""
 
-    def try_acquire(self):
-        try:
-            return super().try_acquire()
-        except OSError:
-            # The SET may have taken effect although its reply was lost.
-            V4.release(self)
-            raise
-
     def release(self):
         return redis("EVAL", RELEASE, 1, self.key, self.token) == 1
 

@@ -138,7 +138,9 @@ fn each_version_is_no_worse_than_its_predecessor_except_in_explained_cells() {
 fn counting_the_failures_of_the_summary_gives_the_right_order() {
     let report = report(&CompareRequest::summary());
     let failures: Vec<usize> = report.rows.iter().map(|row| row.failures()).collect();
-    assert!(failures.is_sorted_by(|earlier, later| earlier > later), "{failures:?}");
+    // v2 ties with v1: its separate `EXPIRE` loses as many rows as it wins.
+    assert!(failures[0] >= failures[1], "{failures:?}");
+    assert!(failures[1..].is_sorted_by(|earlier, later| earlier > later), "{failures:?}");
 }
 
 #[test]

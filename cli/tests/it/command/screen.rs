@@ -104,7 +104,7 @@ fn a_short_timeline_keeps_the_command_behind_each_violation() {
 #[ignore = "slow; run by cargo xtask test --all"]
 fn a_review_gives_the_trigger_of_each_finding_and_the_limits_of_fencing() {
     let report = locklab(&["review", "v2"]).stdout;
-    assert_eq!(report.matches("Trigger:").count(), 3, "{report}");
+    assert_eq!(report.matches("Trigger:").count(), 4, "{report}");
     let report = locklab(&["review", "fenced"]).stdout.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(report.contains("a token can repeat or go back (crash-data-loss, failover)"), "{report}");
 }
@@ -141,9 +141,9 @@ fn every_analysis_fits_and_ends_with_its_conclusion() {
     for (command, expected) in [
         (
             "review docs/examples/our-lock.lock",
-            "1 defect, 1 warning: docs/examples/our-lock.lock. To fix: check-then-act",
+            "1 defect, 2 warnings: docs/examples/our-lock.lock. To fix: check-then-act",
         ),
-        ("review v2", "2 defects, 1 warning: setnx-expire"),
+        ("review v2", "2 defects, 2 warnings: setnx-expire"),
         ("explore expiry/gc-pause", "Data corrupted: A's deposit was lost (the worst of 2 locks)"),
         ("explore basics/uncontended --lock v4", "No violations within the search bounds"),
         ("compare", "Every tested lock fails under some fault. Fewest failures: etcd fencing (1 of 14)"),

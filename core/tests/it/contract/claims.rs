@@ -64,7 +64,7 @@ fn a_warning_is_to_be_checked_again_only_if_the_edit_for_a_defect_removes_it() {
     let renewed = include_str!("../data/locks/wrong-unit-with-renewal.lock");
     let report = with_edits(renewed);
     assert_eq!(report.recheck[0].key, "work-outlasts-lease:renew");
-    assert!(keys(&report, FindingClass::Warning).is_empty());
+    assert!(!keys(&report, FindingClass::Warning).contains("work-outlasts-lease:renew"));
 
     let unrenewed: Vec<&str> = renewed.lines().take_while(|line| !line.starts_with("renew")).collect();
     let report = with_edits(&unrenewed.join("\n"));

@@ -227,9 +227,18 @@ fn stale_vote<'a>(trace: &Trace<'a>, lease: &Lease, acquire: &LockOperation) -> 
     votes.rfind(|call| call.is_answered() && trace.has_stored(**call) && !may_be_undone(trace, call, &calls)).copied()
 }
 
-/// Returns whether a fault replaced or removed the stored owner token, so that `release` cannot recognize `lease`.
+/// Returns whether a fault or a rival replaced or removed the owner token, so that `release` cannot recognize `lease`.
 fn has_lost_token(trace: &Trace, lease: &Lease, release: &LockOperation) -> bool {
-    was_overwritten_late(trace, lease, release) || was_partly_evicted(trace, lease, release)
+    was_overwritten_late(trace, lease, release)
+        || was_overwritten_by_rival(trace, lease, release)
+        || was_partly_evicted(trace, lease, release)
+}
+
+/// Returns whether another client's plain command, such as `GETSET`, changed the value of `lease` before `release`.
+fn was_overwritten_by_rival(trace: &Trace, lease: &Lease, release: &LockOperation) -> bool {
+    let earlier = lease.terms.iter().filter(|term| term.position < release.start);
+    let mut writes = earlier.filter_map(|term| trace.call_behind(term.position));
+    writes.any(|write| write.client != lease.holder && !write.is_script() && trace.has_changed_value(write))
 }
 
 /// Returns whether a timed-out command of an earlier acquire has replaced the token that `release` presents.

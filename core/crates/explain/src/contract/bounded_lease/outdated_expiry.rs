@@ -59,7 +59,9 @@ fn accepting_call<'a>(trace: &Trace<'a>, acquire: &LockOperation, lease: &Lease,
         flow::reads_own_token(trace, call) || (call.is_script() && flow::sends_token_of(trace, lease, *call))
     });
     // An acquire that reports success after a fault, without looking at the owner, breaks `success-needs-lease`.
-    if owner_check.is_none() && trace.is_influenced(client, term.position..end) {
+    // The fault may have hit the very command that stored the earlier lease.
+    let stored = trace.call_behind(term.position).map_or(term.position, |call| call.sent);
+    if owner_check.is_none() && trace.is_influenced(client, stored..end) {
         return None;
     }
     owner_check.or(calls.next_back())

@@ -41,14 +41,15 @@ fn branches_take_over_an_expired_lock_or_clean_up() {
 }
 
 #[test]
-fn an_acquire_without_a_reply_is_rolled_back_unless_the_release_needs_a_hold() {
-    let lock = |header: &str| harness(&format!("acquire:\n    SETNX {{key}} 1 -> 1: done\n{header}:\n    DEL {{key}}"));
-    lock("release").acquire(None).disconnect().assert_log(expect![[r#"
+fn an_acquire_without_a_reply_is_rolled_back_only_if_a_case_says_so() {
+    let lock =
+        |case: &str| harness(&format!("acquire:\n    SETNX {{key}} 1 -> 1: done{case}\nrelease:\n    DEL {{key}}"));
+    lock(", disconnected: release then refused").acquire(None).disconnect().assert_log(expect![[r#"
         0s Acquiring
         0s #0 Acquire line 2: SETNX lock 1
         0s #1 Release line 4: DEL lock
     "#]]);
-    lock("release, if acquired").acquire(None).disconnect().assert_log(expect![[r#"
+    lock("").acquire(None).disconnect().assert_log(expect![[r#"
         0s Acquiring
         0s #0 Acquire line 2: SETNX lock 1
         0s AcquireFailed { reason: Disconnected }

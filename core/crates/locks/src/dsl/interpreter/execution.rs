@@ -90,17 +90,11 @@ impl Execution<'_> {
             }
             // Any other failure in a batch counts as a failure of its `EXEC`.
             (None, Err(_), Some(exec)) => return self.handle(exec, response),
-            // An acquire without a reply may have succeeded. Roll it back, if this client releases after a failure.
-            (None, Err(reason @ (LockFailure::TimedOut | LockFailure::Disconnected)), None)
-                if line.section == Section::Acquire && !self.program.definition.release_needs_hold =>
-            {
-                Step::new(CaseAction::ReleaseThenRefused, reason)
-            }
             (None, Err(reason), None) => Step::unhandled(line.section, reason),
         };
         let is_accepted = matches!(step.outcome, CaseAction::Next | CaseAction::Ignore | CaseAction::Done);
         if is_accepted && response.reply().is_ok_and(|reply| self.is_invalid_fence(line, reply)) {
-            return Ok(Step::new(CaseAction::ReleaseThenRefused, unexpected()));
+            return Ok(Step::unhandled(line.section, unexpected()));
         }
         if is_accepted || matches!(step.outcome, CaseAction::Goto(_)) {
             self.save(line, response.reply().unwrap_or(&Reply::Nil));
@@ -123,7 +117,7 @@ impl Execution<'_> {
             if let Some(assignment) = line.assignment() {
                 let value = self.compute(line, assignment)?;
                 if self.is_invalid_fence(line, &value) {
-                    return Ok(Step::new(CaseAction::ReleaseThenRefused, unexpected()));
+                    return Ok(Step::unhandled(line.section, unexpected()));
                 }
                 self.save(line, &value);
             }

@@ -150,10 +150,9 @@ fn non_integer_fencing_token_fails_the_acquire() {
             .expect("the definition is valid")
             .build(&params(find("fenced").expect("the lock is built in")), Identity::new("A")),
     );
-    harness.acquire(None).reply(Reply::bulk("f81d4fae")).reply(int(1)).assert_log(expect![[r#"
+    harness.acquire(None).reply(Reply::bulk("f81d4fae")).assert_log(expect![[r#"
         0s Acquiring
         0s #0 Acquire line 2: GET lock
-        0s #1 Release line 4: DEL lock
         0s AcquireFailed { reason: Error("UNEXPECTED") }
     "#]]);
 }
@@ -244,24 +243,22 @@ fn release_ignores_an_in_flight_renewal() {
 }
 
 #[test]
-fn timed_out_acquire_is_rolled_back() {
+fn timed_out_acquire_fails_without_a_release() {
     let mut harness = harness_with("token-lua", |params| params.timeout = Some(Span::from_millis(50)));
-    harness.acquire(None).advance_to(60).reply(int(1)).assert_log(expect![[r#"
+    harness.acquire(None).advance_to(60).assert_log(expect![[r#"
         0s Acquiring
         0s #0 Acquire line 2: SET lock A-1 NX PX 10000
         50ms cancels #0 Acquire line 2: SET lock A-1 NX PX 10000
-        50ms #1 Release line 4: EVAL <script> 1 lock A-1
-        60ms AcquireFailed { reason: TimedOut }
+        50ms AcquireFailed { reason: TimedOut }
     "#]]);
 }
 
 #[test]
-fn disconnected_acquire_is_rolled_back() {
+fn disconnected_acquire_fails_without_a_release() {
     let mut harness = new_harness("token-lua");
-    harness.acquire(None).disconnect().disconnect().assert_log(expect![[r#"
+    harness.acquire(None).disconnect().assert_log(expect![[r#"
         0s Acquiring
         0s #0 Acquire line 2: SET lock A-1 NX PX 10000
-        0s #1 Release line 4: EVAL <script> 1 lock A-1
         0s AcquireFailed { reason: Disconnected }
     "#]]);
 }
