@@ -96,8 +96,8 @@ fn adapter_that_a_fault_brings_down_is_reported_with_the_trial() {
 
 #[test]
 fn scenario_runs_on_a_program_with_its_fencing_tokens() {
-    for (lock, is_corrupted) in [("v4", true), ("fenced", false)] {
-        let output = locklab(&["run", GC_PAUSE, "--exec", &classic(lock), "--time-scale", "4", "-v"]);
+    for (lock, guard, is_corrupted) in [("v4", "guard=none", true), ("fenced", "guard=fencing", false)] {
+        let output = locklab(&["run", GC_PAUSE, "--exec", &classic(lock), "--set", guard, "--time-scale", "4", "-v"]);
         assert!(output.stdout.contains("[mutual-exclusion]"), "{}{}", output.stdout, output.stderr);
         assert_eq!(output.stdout.starts_with("Data corrupted"), is_corrupted, "{}", output.stdout);
     }

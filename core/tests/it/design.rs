@@ -74,7 +74,7 @@ fn the_rival_arrives_at_the_worst_moment() {
     for (settings, condition) in [
         ("ttl=30s ; lock.retry=5s ; fault=[{pause='A',at='9s',for='28.1s'}]", Condition::WorstMoment),
         ("ttl=30s ; wait=0s ; fault=[{pause='B',at='0s',for='1h'}]", Condition::WorstMoment),
-        ("lock.kind=etcd ; ttl=60s ; resource.fence_reads=false", Condition::Mode(FailureMode::Pause)),
+        ("lock.kind=etcd ; ttl=60s ; guard=fencing ; resource.fence_reads=false", Condition::Mode(FailureMode::Pause)),
         ("lock.kind=set-nx-ex ; ttl=60s", Condition::Mode(FailureMode::DelayRelease)),
         ("lock.kind=redlock ; ttl=60s", Condition::Mode(FailureMode::ClockServer)),
         ("servers.redis=replicated ; fault=[{failover='replica-1',at='1m'}]", Condition::WorstMoment),

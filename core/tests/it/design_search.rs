@@ -125,7 +125,7 @@ fn a_transaction_beside_the_lock_is_repaired() {
         (design(late_commit, &["stored_in=mysql", VERSION]), "commit-inside restart"),
         (design(early_snapshot, &["stored_in=mysql ; cells=['a','b']"]), "begin-inside version"),
         (design(transfer, &[DEPOSIT, "cells=['a','b']"]), "transaction"),
-        (scenario("lock.kind=etcd ; stored_in=postgresql ; fence_reads=false"), "fencing"),
+        (scenario("lock.kind=etcd ; stored_in=postgresql ; guard=fencing ; fence_reads=false"), "fencing"),
     ]);
 }
 

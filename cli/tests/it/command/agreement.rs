@@ -29,21 +29,21 @@ fn a_harmless_stale_write_is_explained() {
 
 #[test]
 #[ignore = "slow; run by cargo xtask test --all"]
-fn a_guard_that_the_lock_implies_is_named_in_every_format() {
+fn a_guard_that_the_lock_includes_is_named_in_every_format() {
     let run = |options: &[&str]| on_input("run", "hidden-guard", options).stdout;
-    let both = run(&["--lock", "token-lua,etcd"]);
-    assert!(both.contains("✗ Data corrupted: B's update was lost etcd+fencing "), "{both}");
+    let both = run(&["--lock", "token-lua,fenced"]);
+    assert!(both.contains("✗ Data corrupted: B's update was lost v6 fenced+fencing "), "{both}");
     for (format, text) in [
-        ("text", "assumes a fencing check"),
-        ("html", "assumes a fencing check"),
+        ("text", "includes a fencing check"),
+        ("html", "includes a fencing check"),
         ("json", "\"implied_guard\": \"fencing\""),
         ("junit", "implied fencing guard"),
         ("svg", "implied fencing guard"),
-        ("mermaid", "etcd+fencing"),
+        ("mermaid", "fenced+fencing"),
         ("history", "\"guard\":\"fencing\""),
     ] {
-        assert!(run(&["--lock", "etcd", "--format", format]).contains(text), "{format}");
+        assert!(run(&["--lock", "fenced", "--format", format]).contains(text), "{format}");
     }
-    let unguarded = run(&["--lock", "etcd", "--set", "resource.guard=none"]);
+    let unguarded = run(&["--lock", "etcd"]);
     assert!(unguarded.starts_with("Data corrupted") && !unguarded.contains("implied"), "{unguarded}");
 }

@@ -97,6 +97,11 @@ pub enum ResourceKind {
 }
 
 impl ResourceKind {
+    /// Returns whether a guard can check the updates of such a resource.
+    pub fn takes_guard(self) -> bool {
+        !matches!(self, ResourceKind::Rows | ResourceKind::Work | ResourceKind::Cache)
+    }
+
     /// Returns the name in a scenario file.
     pub const fn name(self) -> &'static str {
         match self {

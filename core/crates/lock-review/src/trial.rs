@@ -1,6 +1,6 @@
 //! A trial is one test case of a review, and runs as an ordinary scenario. Client A locks first, and B waits for it.
 
-use locklab_history::Machine;
+use locklab_history::{Guard, Machine};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
 use locklab_i18n::Text;
@@ -234,6 +234,8 @@ impl Trial {
         let mut scenario = Scenario::new(&self.id, lock);
         scenario.title = self.title.clone();
         scenario.lock.ttl = self.settings.ttl;
+        // Tokens can be judged only by a store that checks them. The report says that it did.
+        scenario.resources[0].guard = lock.guarantees.fencing.then_some(Guard::Fencing);
         self.add_servers(&mut scenario, lock);
         scenario.network.default.latency = self.latency;
         scenario.network.default.latency_max = self.latency;

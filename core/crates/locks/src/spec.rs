@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use locklab_history::time::Span;
 use locklab_history::wire::NodeId;
-use locklab_history::{Guarantees, LockInfo, Mode, Section};
+use locklab_history::{Guarantees, Guard, LockInfo, Mode, Section};
 use locklab_i18n::{Text, nearest, tr};
 
 use super::dsl::interpreter::Interpreter;
@@ -43,6 +43,8 @@ pub struct LockSpec {
     pub requires: ServerRequirement,
     /// The guarantees that the lock claims. They determine which properties are checked.
     pub guarantees: Guarantees,
+    /// The check in the store that is part of the lock. Only a teaching lock has one: no real lock controls the store.
+    pub included_guard: Guard,
     /// Whether the lock expires unless it is renewed.
     pub has_lease: bool,
     /// Default values of the parameters common to all locks.
@@ -179,6 +181,7 @@ impl LockSpec {
             source: definition.text.clone(),
             requires: if definition.is_sql() { ServerRequirement::Database } else { ServerRequirement::Redis },
             guarantees,
+            included_guard: Guard::None,
             has_lease: definition.has_lease(),
             defaults: Defaults::default(),
             parameters,
@@ -201,6 +204,7 @@ impl LockSpec {
             source: source.into(),
             requires,
             guarantees: Guarantees { exclusion: true, fencing: false, max_overtakes: None },
+            included_guard: Guard::None,
             has_lease: true,
             defaults: Defaults::default(),
             parameters: Vec::new(),

@@ -97,7 +97,7 @@ impl Scenario {
         found
     }
 
-    /// Returns the name of the guard that is in force only because `lock` implies it.
+    /// Returns the name of the guard that is in force only because `lock` includes it.
     pub fn implied_guard(&self, lock: &LockSpec) -> Option<&'static str> {
         let implied = self.resources.iter().filter(|resource| resource.guard.is_none());
         let guard = implied.map(|resource| resource.guard_for(lock)).find(|guard| *guard != Guard::None)?;

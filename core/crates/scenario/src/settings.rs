@@ -280,7 +280,7 @@ impl ConnectionSettings {
 pub struct ResourceSettings {
     /// The type of resource.
     pub kind: ResourceKind,
-    /// The guard. Defaults to fencing if the lock issues fencing tokens, and to no guard otherwise.
+    /// The guard. If none is stated, there is none, unless the lock [includes one](LockSpec::included_guard).
     pub guard: Option<Guard>,
     /// The initial stock or balance.
     pub initial: i64,
@@ -331,11 +331,10 @@ impl ResourceSettings {
         }
     }
 
-    /// Returns the guard in a run with `lock`.
+    /// Returns the guard in a run with `lock`: the stated one, or else the one that the lock includes.
     pub fn guard_for(&self, lock: &LockSpec) -> Guard {
-        let can_fence = !matches!(self.kind, ResourceKind::Rows | ResourceKind::Work | ResourceKind::Cache)
-            && self.can_have(EditKind::Guard(Guard::Fencing));
-        self.guard.unwrap_or(if lock.guarantees.fencing && can_fence { Guard::Fencing } else { Guard::None })
+        let can_include = self.kind.takes_guard() && self.can_have(EditKind::Guard(lock.included_guard));
+        self.guard.unwrap_or(if can_include { lock.included_guard } else { Guard::None })
     }
 }
 

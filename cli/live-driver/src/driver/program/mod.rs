@@ -12,6 +12,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use locklab_core::choices::Choices;
+use locklab_core::history::Guard;
 use locklab_core::history::{Event, EventKind, GrantEvent};
 use locklab_core::lock_review::{OptionalCalls, Program, ProgramRun, TrialError};
 use locklab_core::scenario::{FaultTime, Scenario};
@@ -107,6 +108,15 @@ impl Adapter {
         Ok(run)
     }
 
+    /// Gives the store of a review's trial a fencing check if the program issues tokens, as a review of a lock does.
+    fn with_token_check(&self, trial: &Scenario) -> Result<Scenario, LiveError> {
+        // Reject an unsupported trial before the calibration, which takes seconds.
+        plan::plan(trial, &Calibration::none())?;
+        let mut trial = trial.clone();
+        trial.resources[0].guard = self.calibration(&trial)?.issues_fencing_tokens.then_some(Guard::Fencing);
+        Ok(trial)
+    }
+
     /// Returns the calibration for the scenario's key and nodes, measuring it on first use.
     fn calibration(&self, scenario: &Scenario) -> Result<Calibration, LiveError> {
         let mut known = self.calibrations.lock().expect("a calibration panicked");
@@ -171,7 +181,9 @@ impl Adapter {
 
 impl Program for Adapter {
     fn run(&self, scenario: &Scenario, starts: &[Option<FaultTime>]) -> Result<ProgramRun, TrialError> {
-        match self.run_with_starts(scenario, starts, 1, Choices::defaults()).and_then(reject_if_late) {
+        let run =
+            self.with_token_check(scenario).and_then(|it| self.run_with_starts(&it, starts, 1, Choices::defaults()));
+        match run.and_then(reject_if_late) {
             Ok(LiveRun { history, transcript, .. }) => Ok(ProgramRun { history, log: transcript.log }),
             Err(error) => Err(match error.kind {
                 LiveErrorKind::NotApplicable => TrialError::NotTried(error.message),

@@ -269,7 +269,7 @@ fn write_findings(doc: &mut Document, run: &CheckedRun) {
         );
     }
     doc.field(tr!("Data"), data_note(run).unwrap_or_default());
-    if let Some(note) = run.implied_guard_note() {
+    if let Some(note) = run.implied_guard_note().or_else(|| run.unchecked_tokens_note()) {
         doc.field(tr!("Guard"), note);
     }
     // Without these warnings, a reader could conclude that the lock tolerated the faults.

@@ -33,9 +33,16 @@ pub fn malformed_override(setting: &str) -> Error {
 
 pub fn implied_guard(guard: &str, lock: &str) -> Text {
     tr!(
-        "With `{lock}`, this run assumes a {guard} check in your store. To simulate a store without one, \
+        "The teaching lock `{lock}` includes a {guard} check in the store. To simulate a store without one, \
          use --set resource.guard=none.",
         guard,
+        lock
+    )
+}
+
+pub fn unchecked_tokens(lock: &str) -> Text {
+    tr!(
+        "`{lock}` issues fencing tokens, but the store does not check them. If yours does, set `guard = \"fencing\"`.",
         lock
     )
 }

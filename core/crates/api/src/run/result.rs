@@ -1,6 +1,6 @@
 //! The result of a run.
 
-use locklab_checker::{Doubt, Ending, Report, RunVerdict};
+use locklab_checker::{Doubt, Ending, Harm, Report, RunVerdict, Target};
 use locklab_explain::{Explanation, explain};
 use locklab_history::{EndReason, EventKind, History};
 use locklab_i18n::{Text, tr};
@@ -49,7 +49,7 @@ impl RunResult {
         self
     }
 
-    /// Returns the lock's name, followed by its [implied guard](CheckedRun::implied_guard) if any: `etcd+fencing`.
+    /// Returns the lock's name, followed by its [implied guard](CheckedRun::implied_guard) if any: `fenced+fencing`.
     pub fn lock_label(&self) -> String {
         match self.checked().and_then(|run| run.implied_guard.as_ref()) {
             Some(guard) => format!("{}+{guard}", self.lock),
@@ -149,7 +149,7 @@ pub struct CheckedRun {
     pub other_deployment: Option<Text>,
     /// A warning if the data is intact, but a delivery took longer than `redeliver_after`.
     pub long_delivery: Option<Text>,
-    /// The guard that the resource got by default, because the scenario sets none: `fencing` for the lock `etcd`.
+    /// The guard that the lock includes, if the scenario sets none: `fencing` for the lock `fenced`.
     pub implied_guard: Option<String>,
     /// The settings of the scenario that had no effect.
     pub ignored_settings: Vec<IgnoredSetting>,
@@ -187,6 +187,17 @@ impl CheckedRun {
     /// Explains the guard that the lock implied, if there is one.
     pub fn implied_guard_note(&self) -> Option<Text> {
         self.implied_guard.as_ref().map(|guard| messages::implied_guard(guard, &self.history.header.lock))
+    }
+
+    /// Says so if a resource was damaged whose store does not check the lock's fencing tokens.
+    pub fn unchecked_tokens_note(&self) -> Option<Text> {
+        let header = &self.history.header;
+        let is_unchecked = |harm: &Harm| {
+            let Harm::Damage(Target::Resource(index)) = *harm else { return false };
+            header.resources[index].kind.takes_guard() && !header.resources[index].guard.checks_tokens()
+        };
+        (header.guarantees.fencing && self.report.harms(header).iter().any(is_unchecked))
+            .then(|| messages::unchecked_tokens(&header.lock))
     }
 
     /// Says which setting to change if the run reached the step limit.

@@ -70,7 +70,8 @@ impl Contrast {
         let faults = trial.scenario.faults.iter().map(|fault| fault.kind.clone()).collect();
         let [work_note, after_work_note] =
             [current, best].map(|design| trial.rival().and(design.runnable()?.work_limit).map(shortened_work));
-        let story = paragraph([story(&current.system, trial, &before)].into_iter().chain(work_note));
+        let notes = work_note.into_iter().chain(before.unchecked_tokens_note());
+        let story = paragraph([story(&current.system, trial, &before)].into_iter().chain(notes));
         Some(Contrast { story, before, after, after_work_note, condition, harm, faults })
     }
 

@@ -1,6 +1,6 @@
 //! The built-in locks, in teaching order: later locks fix the flaws of earlier ones.
 
-use locklab_history::Guarantees;
+use locklab_history::{Guarantees, Guard};
 
 use super::libraries::PRESETS;
 use super::metadata::metadata;
@@ -30,7 +30,7 @@ pub(super) fn build_specs() -> Vec<LockSpec> {
         definition!("watchdog", "v5"),
         definition!("watchdog-naive"),
         definition!("wait-replicas"),
-        definition!("fenced", "v6", "fencing"),
+        LockSpec { included_guard: Guard::Fencing, ..definition!("fenced", "v6", "fencing") },
         definition!("setnx-timestamp", "getset", "timestamp"),
         metadata!("redlock", "multi-node", "quorum-lock").describe(redlock::spec()),
         metadata!("redisson", "rlock", "redisson-lock").describe(redisson::spec(Flavor::Reentrant)),
