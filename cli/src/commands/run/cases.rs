@@ -88,8 +88,10 @@ fn review_command(source: &ScenarioSource, selection: &Selection, args: &RunArgs
     command_line(&words)
 }
 
-/// Returns whether `lock` is built in, and has every server that the file names.
+/// Returns whether `lock` is built in, and as the file's own lock has the servers on which it has just run.
 fn can_be_own_lock(lock: &str, source: &ScenarioSource) -> bool {
     let kind = Override { key: "lock.kind".to_owned(), value: lock.to_owned() };
-    locklab_core::locks::lookup(lock).is_some() && LoadedScenario::new(source, vec![kind], &[lock]).is_ok()
+    let Some(spec) = locklab_core::locks::lookup(lock) else { return false };
+    let servers = |overrides| Some(LoadedScenario::new(source, overrides, &[lock]).ok()?.scenario.topology_for(spec));
+    servers(vec![kind]).is_some_and(|own| servers(Vec::new()).is_none_or(|adapted| adapted == own))
 }

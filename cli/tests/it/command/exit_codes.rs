@@ -43,7 +43,7 @@ fn assert_result(command: &str, input: &str, headline: &str, code: i32) {
 
 #[test]
 fn a_run_passes_only_if_it_tested_something_and_was_clean_or_as_expected() {
-    let cases: [(&str, &[&str], &str, i32); 21] = [
+    let cases: [(&str, &[&str], &str, i32); 20] = [
         ("-", &[], "No violations", 0),
         ("- --set B.starts=5s", &[], "No violations (clients never contended)", 0),
         ("- --set time_limit=2s", &[], "No violations (a client is still waiting)", 0),
@@ -67,7 +67,6 @@ fn a_run_passes_only_if_it_tested_something_and_was_clean_or_as_expected() {
             "Lock failed: B came after A, but got no higher fencing token",
             1,
         ),
-        ("- --set servers.redis=independent", &["[[fault]]\ncrash = 'node-2'\nat = '0s'"], "Not applicable", 2),
         ("-", &[NO_SUCH_COMMAND], "Not applicable", 2),
         ("-", &[NO_SUCH_COMMAND, ACQUIRES], "Not applicable", 1),
     ];

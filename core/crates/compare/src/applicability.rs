@@ -4,6 +4,7 @@
 
 use locklab_history::EventKind;
 use locklab_locks::ServerRequirement;
+use locklab_scenario::Topology;
 
 use super::baseline::Baseline;
 use super::setup::Load;
@@ -17,9 +18,9 @@ impl Baseline<'_> {
         if involves_server(failure_mode) && !uses_servers {
             return Err(Inapplicable::NoServer);
         }
-        let is_quorum = matches!(lock.requires, ServerRequirement::IndependentRedis { .. });
+        let is_quorum = matches!(self.plan.topology, Topology::Independent { nodes: 2.. });
         let is_redis = self.plan.topology.is_redis();
-        let is_single_server = matches!(lock.requires, ServerRequirement::Redis | ServerRequirement::Database);
+        let is_single_server = (is_redis && !is_quorum) || lock.requires == ServerRequirement::Database;
         let is_custom = matches!(self.setup.load, Load::Custom(_));
         match failure_mode {
             FailureMode::Reentry | FailureMode::PauseAfterCheck | FailureMode::DelayRelease

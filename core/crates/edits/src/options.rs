@@ -90,7 +90,9 @@ impl Options {
         let has_database = scenario.stores_in(ResourceStore::Database);
         match (design.lock.requires, &scenario.servers.topology) {
             _ if !design.takes_lock() => false,
-            (required, _) if !self.original.lock.is_no_op() => required != self.original.lock.requires,
+            (required, _) if !self.original.lock.is_no_op() => {
+                required != self.original.lock.requires || design.topology() != self.original.topology()
+            }
             (ServerRequirement::Database, _) if has_database => false,
             (_, Some(stated)) => design.topology() != *stated,
             (ServerRequirement::Redis, None) => has_database && !scenario.stores_in(ResourceStore::Redis),

@@ -4,7 +4,7 @@ use locklab_compare::Protection;
 use locklab_history::{CellId, ClientStep, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
-use locklab_scenario::{EditKind, ResourceSettings};
+use locklab_scenario::{EditKind, ResourceSettings, Topology};
 
 use crate::{DesignChange, LockRepair, MisplacedStep, System};
 
@@ -98,6 +98,11 @@ pub fn edit(current: &System, design: &System, change: &DesignChange) -> Text {
         DesignChange::Reset(key) => tr!("remove `{key}`", key),
         DesignChange::Lock(new) if new.is_no_op() => tr!("remove the lock"),
         DesignChange::Lock(new) if !current.takes_lock() => tr!("lock with {new}", new = new_lock_name(new)),
+        // Between two quorum locks, what matters is the number of nodes.
+        DesignChange::Lock(new) if adds_nodes(current, design) => {
+            let nodes = design.topology().names().len() as u64;
+            tr!("use {new} on {nodes} independent nodes", new = new_lock_name(new), nodes)
+        }
         DesignChange::Lock(new) => {
             tr!("replace {lock} with {new}", lock = own_lock_name(&current.lock), new = new_lock_name(new))
         }
@@ -212,6 +217,12 @@ fn guard_edit(current: &System, design: &System, guard: Protection) -> Text {
         Protection::NOTHING if !is_atomic(guard) => tr!("add {guard}", guard = title),
         _ => tr!("use {guard}", guard = title),
     }
+}
+
+/// Returns whether a quorum lock on one Redis gives way to one on several nodes.
+fn adds_nodes(current: &System, design: &System) -> bool {
+    let has_several_nodes = |system: &System| matches!(system.topology(), Topology::Independent { nodes: 2.. });
+    design.lock.requires == current.lock.requires && has_several_nodes(design) && !has_several_nodes(current)
 }
 
 fn updated_cells(system: &System) -> Vec<Option<CellId>> {

@@ -4,7 +4,7 @@ use locklab_history::{Guard, Machine};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
 use locklab_i18n::Text;
-use locklab_locks::{LockParameter, LockSpec, ServerRequirement};
+use locklab_locks::{LockSpec, ServerRequirement};
 use locklab_scenario::{FailoverMode, Fault, FaultKind, FaultTime, Milestone, Replication, Scenario, Topology};
 use locklab_simulator::FaultClass;
 use locklab_simulator::planner::Fraction;
@@ -267,10 +267,6 @@ impl Trial {
             replication.down_after = self.down_after.unwrap_or(replication.down_after);
             let lags = vec![self.lag; replicas.into()];
             scenario.servers.topology = Some(Topology::Replicated { lags, replication });
-            // A quorum lock would otherwise count each replica as one of its nodes.
-            if is_quorum {
-                scenario.lock.extra.insert("locks_on".to_owned(), LockParameter::Keyword("masters".to_owned()));
-            }
         } else if is_quorum {
             scenario.servers.topology = Some(Topology::Independent { nodes });
         }

@@ -98,7 +98,7 @@ mod tests {
         for built_in in library::all() {
             let text = with_custom_lock(built_in.text, &lock).expect("valid TOML");
             // Some scenarios have parameters or expectations that only fit their original lock.
-            let Ok(scenario) = Scenario::parse(built_in.name, &text) else { continue };
+            let Ok(scenario) = Scenario::parse_for(built_in.name, &text, &["mine"]) else { continue };
             accepted += 1;
             assert_eq!(&*scenario.lock.kind, "mine", "{}", built_in.name);
             assert_eq!(scenario.lock.definition.as_deref(), Some(DEFINITION), "{}", built_in.name);

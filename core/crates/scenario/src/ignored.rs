@@ -7,7 +7,7 @@ use locklab_application::Reaction;
 use locklab_history::time::Span;
 use locklab_history::{ClientStep, Guard, Machine, ResourceKind};
 use locklab_i18n::{Text, tr};
-use locklab_locks::{LockParameter, LockSpec};
+use locklab_locks::{LockParameter, LockSpec, ServerRequirement};
 use serde::{Deserialize, Serialize};
 
 use super::{ClientSettings, Scenario, Setting, Topology};
@@ -105,16 +105,22 @@ impl Scenario {
     }
 }
 
-/// Returns whether `lock` cannot use a key of `[lock]` or `[servers]`. The parser rejects a key that none of the
-/// scenario's locks can use.
+/// Returns whether `lock` cannot use a key of `[lock]` or `[servers]`.
 pub(super) fn is_unsupported(lock: &LockSpec, topology: Option<&Topology>, section: &str, key: &str) -> bool {
     let cannot_host = |topology: &Topology| !lock.is_no_op() && !topology.can_host(lock);
     match (section, key) {
         ("lock", _) => lock.ignored_params().contains(&key),
-        ("servers", "redis" | "service") => topology.is_some_and(cannot_host),
+        ("servers", "redis" | "service") => topology.is_some_and(|it| cannot_host(it) || has_unused_nodes(it, lock)),
         ("servers", "persistence" | "memory" | "version") => cannot_host(&Topology::Single),
         _ => false,
     }
+}
+
+/// Returns whether `lock` uses one Redis, and `topology` has several independent ones.
+pub(super) fn has_unused_nodes(topology: &Topology, lock: &LockSpec) -> bool {
+    matches!(topology, Topology::Independent { nodes: 2.. })
+        && lock.requires == ServerRequirement::Redis
+        && !lock.is_no_op()
 }
 
 /// Decides for each setting why it is ignored. The methods return `None` for a setting that has an effect.

@@ -120,16 +120,16 @@ pub struct Scenario {
 
 impl Scenario {
     /// Returns the servers on which `lock` runs: the scenario's if they suit it, and otherwise the lock's default.
-    /// A single-server lock gets the first of several independent nodes.
+    ///
+    /// The scenario's own lock always gets the stated servers, because the [rules](Scenario::validate) reject others.
+    /// For a quorum lock, one Redis is then a quorum of one.
     pub fn topology_for(&self, lock: &LockSpec) -> Topology {
         let default = Topology::default_for(lock);
         let Some(configured) = &self.servers.topology else { return default };
         match (configured, &default) {
             _ if lock.is_no_op() => configured.clone(),
-            // A quorum lock needs several nodes, so one Redis does not suit it.
-            (Topology::Single, Topology::Independent { .. }) => default,
-            // Replicas refuse writes. Only a scenario about that very mistake runs a quorum lock on them.
-            (Topology::Replicated { .. }, Topology::Independent { .. }) if self.is_for_one_master() => default,
+            // Whoever tries a quorum lock in place of another kind means several nodes.
+            (one, Topology::Independent { .. }) if one.is_one_redis() && self.is_new_to_quorums(lock) => default,
             // Drop the unused nodes, or a fault on one of them would count as a fault that the lock survived.
             (Topology::Independent { .. }, Topology::Single) => Topology::Independent { nodes: 1 },
             _ if configured.can_host(lock) => configured.clone(),
@@ -137,9 +137,10 @@ impl Scenario {
         }
     }
 
-    fn is_for_one_master(&self) -> bool {
-        let own_lock = locklab_locks::lookup(&self.lock.kind);
-        own_lock.is_some_and(|lock| !matches!(Topology::default_for(lock), Topology::Independent { .. }))
+    /// Returns whether `lock` takes the place of a lock that does not use a quorum.
+    fn is_new_to_quorums(&self, lock: &LockSpec) -> bool {
+        let uses_quorum = |own: LockSpec| matches!(Topology::default_for(&own), Topology::Independent { .. });
+        self.lock.kind != lock.name && !self.lock.spec().is_some_and(uses_quorum)
     }
 
     /// Returns the name and the client indices of each `[[client]]` table.

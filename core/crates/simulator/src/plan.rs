@@ -21,7 +21,7 @@ use locklab_scenario::{
 use locklab_servers::{database, redis};
 
 use super::DataPlan;
-use super::shards::assign_shard;
+use super::shards::{assign_shard, counts_replicas};
 use crate::data;
 
 /// The owner tokens reserved for each *incarnation* (start or restart) of a client. The second starts at 1001.
@@ -382,14 +382,14 @@ fn reads_script_cache(scenario: &Scenario, spec: &LockSpec) -> bool {
 }
 
 fn params_per_lock(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Vec<Params> {
-    let ignores_replicas =
-        matches!(scenario.lock.extra.get("locks_on"), Some(LockParameter::Keyword(servers)) if servers == "masters");
-    // A quorum lock uses every server, even replicas unless `locks_on = "masters"`. Any other lock uses the first.
+    // A quorum lock uses every independent node. Of a master and its replicas, any lock uses only the master.
     let nodes: Vec<NodeId> = match (spec.requires, topology) {
         (ServerRequirement::IndependentRedis { .. }, Topology::Independent { nodes }) => {
             (0..*nodes).map(NodeId).collect()
         }
-        (ServerRequirement::IndependentRedis { .. }, Topology::Replicated { lags, .. }) if !ignores_replicas => {
+        (ServerRequirement::IndependentRedis { .. }, Topology::Replicated { lags, .. })
+            if counts_replicas(&scenario.lock.extra) =>
+        {
             (0..=lags.len() as u8).map(NodeId).collect()
         }
         _ => vec![NodeId(0)],

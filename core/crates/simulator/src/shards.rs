@@ -1,10 +1,12 @@
 //! The division of a plan's servers into shards. A shard is a master with its replicas; only a cluster has several.
 
+use std::collections::BTreeMap;
+
 use locklab_history::time::LocalTime;
 use locklab_history::wire::{NodeId, Reply, hash_slot, key_slots};
 use locklab_history::{Machine, Mode};
 use locklab_i18n::tr;
-use locklab_locks::{Identity, Input, LockClient, LockSpec, Output, Params, ServerRequirement};
+use locklab_locks::{Identity, Input, LockClient, LockParameter, LockSpec, Output, Params};
 use locklab_scenario::{FailoverMode, FaultKind, Topology};
 
 use super::{NotApplicable, Plan};
@@ -38,13 +40,10 @@ impl Plan {
         (self.replication.failover == FailoverMode::Sentinel).then(|| NodeId(self.nodes.len() as u8 - 1))
     }
 
-    /// Rejects the locks and faults that Sentinel and Cluster do not support.
+    /// Rejects the settings and faults that Sentinel and Cluster do not support.
     pub(super) fn check_replication(&self) -> Result<(), NotApplicable> {
-        if self.replication.is_automatic() && matches!(self.lock.requires, ServerRequirement::IndependentRedis { .. }) {
-            let reason = tr!(
-                "lock {lock} needs independent masters, not Sentinel or Cluster; set `redis = \"independent\"`",
-                lock = self.lock.name
-            );
+        if self.replication.is_automatic() && counts_replicas(&self.params[0].extra) {
+            let reason = tr!("`locks_on = \"all-servers\"` is not modelled for Sentinel or Cluster");
             return Err(NotApplicable { reason });
         }
         let Some(sentinels) = self.sentinels().map(Machine::Node) else { return Ok(()) };
@@ -58,6 +57,11 @@ impl Plan {
         }
         Ok(())
     }
+}
+
+/// Returns whether these lock parameters make the mistake of giving replicas to a quorum lock as its nodes.
+pub(super) fn counts_replicas(parameters: &BTreeMap<String, LockParameter>) -> bool {
+    matches!(parameters.get("locks_on"), Some(LockParameter::Keyword(servers)) if servers == "all-servers")
 }
 
 /// In a cluster, makes the lock's default server the master of the first key that the lock sends, so that commands

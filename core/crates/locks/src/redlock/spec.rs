@@ -39,8 +39,8 @@ fn parameters() -> Vec<Parameter> {
         Parameter::keyword("acquire_with", &["set", "script"], tr!("Send SET NX directly, or in a script.")),
         Parameter::keyword(
             "locks_on",
-            &["all-servers", "masters"],
-            tr!("With replication: count each replica as a node, which is a common mistake, or only the master.",),
+            &["masters", "all-servers"],
+            tr!("With replication: use only the master, or count each replica as a node, which is a common mistake.",),
         ),
         Parameter::keyword(
             "dispatch",

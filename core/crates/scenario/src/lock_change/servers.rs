@@ -16,7 +16,7 @@ use crate::{Fault, ResourceStore, Scenario, ServerSettings, Topology, Trigger};
 pub(super) fn keep_stated(scenario: &mut Scenario, lock: &LockSpec) -> Vec<Adaptation> {
     let is_own_lock = scenario.lock.kind == lock.name;
     let source = match &scenario.servers.topology {
-        // A fault on a node that the file's own lock does not use is a mistake, which planning the run reports.
+        // Planning the run reports a definition from `--lock` that lacks the header for a quorum.
         Some(stated @ Topology::Independent { .. }) if is_own_lock && stated.can_host(lock) => return Vec::new(),
         Some(stated) => stated.clone(),
         None if is_own_lock => return Vec::new(),

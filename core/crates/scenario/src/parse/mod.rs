@@ -231,10 +231,11 @@ fn scenario(
         let has_replaced_lock = !lock.spec.is_built_in() && selected.contains(&&*lock.spec.name);
         let selected = selected.iter().filter_map(|name| locklab_locks::lookup(name));
         let mut specs: Vec<&LockSpec> = selected.collect();
-        specs.extend([&lock.spec].into_iter().chain(&named_locks));
+        specs.push(&lock.spec);
         if !has_replaced_lock {
             ignored::keys(&root, "servers", servers.topology.as_ref(), &specs, diagnostics);
         }
+        specs.extend(&named_locks);
         ignored::keys(&root, "lock", servers.topology.as_ref(), &specs, diagnostics);
         ignored::mistyped_commands(&root, servers.topology.as_ref(), &lock.spec, diagnostics);
     }

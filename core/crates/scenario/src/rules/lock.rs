@@ -1,7 +1,7 @@
 //! The rules of the `[lock]` table.
 //!
 //! A scenario can name several locks: its own, and those that have an `[expect.LOCK]` table. A value must suit each
-//! lock that uses it, and a key must be used by at least one.
+//! lock that uses it, and a key must be used by at least one. The servers must suit its own lock.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use locklab_locks::{LockSpec, ParamError, ParamErrorKind, Params, Range};
 
 use super::name;
 use crate::config::{Problem, excerpt};
-use crate::ignored::is_unsupported;
+use crate::ignored::{has_unused_nodes, is_unsupported};
 use crate::{LockSettings, Topology};
 
 /// Checks the name of a lock that the scenario defines.
@@ -32,6 +32,11 @@ pub(crate) fn has_effect(
     locks: &[&LockSpec],
 ) -> Option<Problem> {
     locks.iter().all(|lock| is_unsupported(lock, topology, section, key)).then(|| {
+        if section == "servers" && topology.is_some_and(|topology| has_unused_nodes(topology, locks[0])) {
+            let message = tr!("the lock `{lock}` uses one Redis, not several independent nodes", lock = locks[0].name);
+            let hint = tr!("set `redis = \"single\"`, or use `redlock` or a definition with `acquire, on a quorum:`");
+            return Problem::at_key(key, message).hint(hint);
+        }
         Problem::at_key(key, tr!("this `{key}` setting has no effect on the lock `{lock}`", key, lock = locks[0].name))
             .hint(tr!("remove it, or choose a lock that supports it"))
     })

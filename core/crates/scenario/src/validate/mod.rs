@@ -30,7 +30,7 @@ impl Scenario {
         let expected_locks = self.expected_locks(&lock)?;
         let locks: Vec<&LockSpec> = [&lock].into_iter().chain(expected_locks).collect();
         let stated = self.settings(&lock);
-        self.validate_servers(&keys_of("servers", &stated), &locks)?;
+        self.validate_servers(&keys_of("servers", &stated), &[&lock])?;
         self.validate_clocks()?;
         self.validate_lock(&keys_of("lock", &stated), &locks)?;
         self.validate_resources()?;
