@@ -33,6 +33,20 @@ fn advisory_lock_is_lost_on_disconnect_or_restart() {
 }
 
 #[test]
+fn advisory_locks_obey_the_wait_on_postgresql() {
+    for lock in ["advisory-lock", "advisory-xact"] {
+        let scenario = format!(
+            "title = 't'\nlock.kind = '{lock}'\nresource.stored_in = 'postgresql'\n\
+             client = [{{ name = 'A', work = '1s' }}, {{ name = 'B', starts = '100ms', work = '1s', wait = '250ms' }}, \
+             {{ name = 'C', starts = '550ms', work = '100ms', wait = '5s' }}]\n\
+             expect.events = ['B.acquire-failed', 'C.wrote']"
+        );
+        let output = locklab_with(&["run", "-", "--live"], &[], scenario.as_bytes());
+        assert_eq!(output.code, Some(0), "{}{}", output.stdout, output.stderr);
+    }
+}
+
+#[test]
 fn postgresql_supports_clock_jumps() {
     assert_runs(&["scenarios/database/lease-clock-jump.toml"]);
 }

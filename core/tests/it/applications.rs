@@ -5,7 +5,7 @@ use locklab_core::checker::{Property, check};
 use locklab_core::choices::Choices;
 use locklab_core::history::{ClientEvent, EventKind, History, LockEvent};
 use locklab_core::locks;
-use locklab_core::scenario::{Scenario, format_faults};
+use locklab_core::scenario::{LockSetup, Scenario, format_faults};
 use locklab_core::simulator::{self, NotApplicable};
 
 use crate::support;
@@ -180,8 +180,11 @@ fn every_lock_finishes_or_rejects_each_behavior() {
     for lock in locks::all_specs() {
         for behavior in behaviors {
             let clients = format!("{ALONE}, {{ name = 'B', starts = '1.5s', runs = 2, every = '5s', {behavior} }}");
-            match try_run(&format!("kind = '{}'\nwait = '3s'\n[network]\nlatency = '2ms'", lock.name), &clients, "") {
-                Ok(history) => {
+            let text = source("kind = 'token-lua'\nwait = '3s'\n[network]\nlatency = '2ms'", &clients, "");
+            let mut scenario = support::scenario("test", &text);
+            scenario.change_lock(lock, LockSetup::AsStated);
+            match simulator::run(&scenario, lock, Choices::defaults()) {
+                Ok(simulator::Run { history, .. }) => {
                     let is_end = |kind: &&EventKind| {
                         matches!(kind, EventKind::Client { event: ClientEvent::Finished { .. }, .. })
                     };

@@ -128,6 +128,7 @@ fn edited_cases(store: Store) -> Vec<Case> {
     ]);
     if store != Store::Redis {
         cases.extend(["for-update", "advisory-lock", "lease-row"].map(|lock| locked(lock, store)));
+        cases.push(edited(PAUSE, store, &["wait=0s", "B.starts=6s"], &[DesignChange::switch_to("advisory-lock")]));
         cases.push(whole_transfer(store));
     }
     cases

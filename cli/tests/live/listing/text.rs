@@ -174,6 +174,9 @@ fn condition(text: &str) -> Condition {
         "the result is not 1" => {
             Condition::Test { words: ["result", "<>", "1"].map(String::from), unless_key_found: false }
         }
+        "the result is false" => {
+            Condition::Test { words: ["result", "<>", "'t'"].map(String::from), unless_key_found: false }
+        }
         "the entry was found" => Condition::EntryFound,
         "another client has the lock" => Condition::LockTaken,
         _ => {

@@ -1,8 +1,8 @@
 //! A trial is one test case of a review, and runs as an ordinary scenario. Client A locks first, and B waits for it.
 
-use locklab_history::{Guard, Machine};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
+use locklab_history::{Guard, Machine};
 use locklab_i18n::Text;
 use locklab_locks::{LockSpec, ServerRequirement};
 use locklab_scenario::{FailoverMode, Fault, FaultKind, FaultTime, Milestone, Replication, Scenario, Topology};
@@ -249,6 +249,7 @@ impl Trial {
         let names = ('A'..='Z').map(String::from);
         scenario.clients =
             self.clients.iter().zip(names).map(|(client, name)| client.settings(&name, has_deadlines)).collect();
+        scenario.remove_waits_ignored_by(lock);
         let end = Time::START + self.client(HOLDER).work + TIME_AFTER_WORK.of(self.settings.ttl) + self.extra_time;
         scenario.time_limit = if has_deadlines { Some(end) } else { None };
         scenario

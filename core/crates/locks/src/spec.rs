@@ -287,6 +287,11 @@ impl LockSpec {
         lines.any(|line| line.sends(|part| *part == Part::Token))
     }
 
+    /// Returns whether the lock is a definition with a placeholder for the caller's wait limit.
+    pub fn reads_wait(&self) -> bool {
+        matches!(&self.implementation, Implementation::Interpreted(definition) if definition.uses(Part::is_wait))
+    }
+
     /// Returns whether the client controls how long it waits for a lock that is taken.
     ///
     /// It does if it retries, awaits a message, or passes its wait limit to a blocking command such as `BLPOP`.
@@ -295,7 +300,7 @@ impl LockSpec {
         let Implementation::Interpreted(definition) = &self.implementation else { return true };
         let mut lines = definition.shared.iter().chain([definition]).flat_map(|definition| &definition.lines);
         let is_retry = |action: CaseAction| matches!(action, CaseAction::Retry | CaseAction::ReleaseThenRetry);
-        let sends_wait_limit = definition.sends(Section::Acquire, |part| *part == Part::WaitSeconds);
+        let sends_wait_limit = definition.sends(Section::Acquire, Part::is_wait);
         // The Redlock client, which runs a definition on a quorum, retries on its own.
         definition.quorum
             || sends_wait_limit

@@ -10,6 +10,7 @@ use locklab_i18n::{Text, tr};
 use locklab_locks::{LockParameter, LockSpec, ServerRequirement};
 use serde::{Deserialize, Serialize};
 
+use super::waiting::Waiting;
 use super::{ClientSettings, Scenario, Setting, Topology};
 
 /// A setting that has no effect on a job.
@@ -197,7 +198,8 @@ impl IgnoreRules<'_> {
         if !lock.is_no_op() && !self.scenario.clients.iter().any(uses_lock) {
             return Some(IgnoreReason::NotUsedBySteps);
         }
-        if matches!(key, "backoff" | "jitter") && !lock.waits_in_client() {
+        let polls = |client: &ClientSettings| Waiting::of(lock).polls(client.wait);
+        if matches!(key, "backoff" | "jitter") && !self.scenario.clients.iter().any(polls) {
             return Some(IgnoreReason::NoPolling);
         }
         self.no_seed_reason(self.is_random_lock_key(key))
@@ -234,7 +236,7 @@ impl IgnoreRules<'_> {
             "wait" | "on_acquire_failure" | "on_lock_lost" | "shares_token" if self.lock.is_no_op() => {
                 Some(IgnoreReason::NotUsedByLock)
             }
-            "wait" if !self.lock.waits_in_client() => Some(IgnoreReason::NoPolling),
+            "wait" if !Waiting::of(self.lock).obeys(client.wait) => Some(IgnoreReason::NoPolling),
             "shares_token" if !self.lock.sends_token() => Some(IgnoreReason::NotUsedByLock),
             // A client learns of a loss only from an `extend` step, or from a lock that reports failed renewals.
             "on_lock_lost" if !extends && !self.lock.reports_loss(&self.scenario.lock.extra) => {

@@ -33,6 +33,7 @@ mod stated;
 mod validate;
 mod variants;
 mod verify;
+mod waiting;
 mod write;
 
 pub use complete::{Completion, complete};

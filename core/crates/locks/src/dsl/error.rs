@@ -168,7 +168,7 @@ impl ErrorKind {
                 tr!("missing section `{section}:` (it may be empty)", section)
             }
             ErrorKind::InvalidQuorum => tr!(
-                "a lock on a quorum needs Redis commands in `acquire` and `release`, must start each section with a command, and cannot use `shared`, `reentrant`, `once`, channels, variables that outlast an attempt or a renewal, `{{elapsed_ms}}` or a renewal modifier"
+                "a lock on a quorum needs Redis commands in `acquire` and `release`, must start each section with a command, and cannot use `shared`, `reentrant`, `once`, channels, variables that outlast an attempt or a renewal, `{{elapsed_ms}}`, `{{wait_ms}}` or a renewal modifier"
             ),
             ErrorKind::InvalidInterval { found } => {
                 tr!("invalid renewal interval \"{found}\"; use `renew every {{ttl}}/3:` or `renew every 2s:`", found)

@@ -295,7 +295,7 @@ impl LineParser {
             }
             return Ok(Part::Parameter(index, unit));
         }
-        // `wait_s` is not reserved, so a definition's own variable or parameter comes first.
+        // `wait_s` and `wait_ms` are not reserved, so a definition's own variable or parameter comes first.
         if let Some((_, part)) = Part::BUILT_IN.into_iter().find(|(built_in, _)| *built_in == name) {
             return Ok(part);
         }

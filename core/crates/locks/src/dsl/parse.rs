@@ -257,7 +257,7 @@ pub(super) fn keyword(title: &str) -> &str {
 fn can_run_on_quorum(definition: &Definition) -> bool {
     [Section::Acquire, Section::Release].into_iter().all(|section| !definition.section(section).is_empty())
         && definition.lines.chunk_by(|line, next| line.section == next.section).all(|lines| lines[0].is_command())
-        && !definition.uses(|part| *part == Part::ElapsedMillis)
+        && !definition.uses(|part| matches!(part, Part::ElapsedMillis | Part::WaitMillis))
         && !definition.lines.iter().any(|line| line.uses_channel() || needs_lasting_variable(definition, line))
         && !definition.is_sql()
         && !definition.reentrant

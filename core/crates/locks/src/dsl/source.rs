@@ -31,8 +31,8 @@ pub(super) fn is_name(text: &str) -> bool {
         && chars.all(|char| char.is_ascii_lowercase() || char.is_ascii_digit() || char == '_')
 }
 
-/// Returns whether `name` is reserved for a built-in placeholder. `wait_s` is not: a definition may redefine it.
+/// Returns whether `name` is reserved for a built-in placeholder. A definition may redefine those of the wait.
 pub(super) fn is_reserved(name: &str) -> bool {
     ["ttl", "now", "until", "elapsed"].contains(&name)
-        || Part::BUILT_IN.iter().any(|(built_in, part)| *built_in == name && *part != Part::WaitSeconds)
+        || Part::BUILT_IN.iter().any(|(built_in, part)| *built_in == name && !part.is_wait())
 }

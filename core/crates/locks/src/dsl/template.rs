@@ -27,6 +27,8 @@ pub enum Part {
     TtlSeconds,
     /// `{wait_s}`: the caller's wait limit, or else the lease, rounded up to whole seconds and at least 1.
     WaitSeconds,
+    /// `{wait_ms}`: what is left of the caller's wait limit at the start of this attempt, or nil without a limit.
+    WaitMillis,
     /// `{now_ms}`, `{now_s}`: the client's wall-clock time when the line runs or its reply is matched.
     Now(Unit),
     /// `{until_ms}`, `{until_s}`: the client's wall clock at the start of this attempt or renewal plus the TTL.
@@ -60,13 +62,14 @@ pub enum Unit {
 
 impl Part {
     /// The built-in placeholders by name.
-    pub(super) const BUILT_IN: [(&'static str, Part); 12] = [
+    pub(super) const BUILT_IN: [(&'static str, Part); 13] = [
         ("key", Part::Key),
         ("key_tag", Part::KeyTag),
         ("token", Part::Token),
         ("client", Part::Client),
         ("ttl_ms", Part::TtlMillis),
         ("ttl_s", Part::TtlSeconds),
+        ("wait_ms", Part::WaitMillis),
         ("wait_s", Part::WaitSeconds),
         ("now_ms", Part::Now(Unit::Millis)),
         ("now_s", Part::Now(Unit::Seconds)),
@@ -83,6 +86,11 @@ impl Part {
     /// Returns whether the value depends on the client's wall clock.
     pub fn is_clock(&self) -> bool {
         self.uses(|part| matches!(part, Part::Now(_) | Part::Until(_)))
+    }
+
+    /// Returns whether this is a placeholder for the caller's wait limit.
+    pub(crate) fn is_wait(&self) -> bool {
+        matches!(self, Part::WaitSeconds | Part::WaitMillis)
     }
 
     /// Returns whether the value depends on the TTL.

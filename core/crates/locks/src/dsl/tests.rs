@@ -207,7 +207,7 @@ fn errors_show_the_position_and_valid_alternatives() {
         SET {key} -> if SET {key}
             line 2, column 5: invalid test "if SET {key} {token} NX PX {ttl_ms}  -> OK: next, nil: retry"; expected `if A < B: outcome`, which compares integers with < <= > >=, or placeholders and quoted strings with == !=
         SET {key} -> SET {kye}
-            line 2, column 10: unknown placeholder {kye}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {wait_s} {now_ms} {now_s} {until_ms} {until_s} {elapsed_ms}; hint: did you mean "{key}"?
+            line 2, column 10: unknown placeholder {kye}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {wait_ms} {wait_s} {now_ms} {now_s} {until_ms} {until_s} {elapsed_ms}; hint: did you mean "{key}"?
         SET {key} -> SET {key
             line 2, column 9: unmatched `{` or `}`
         SET {key} -> SET key}
@@ -223,7 +223,7 @@ fn errors_show_the_position_and_valid_alternatives() {
         {ttl_ms}  -> -> {ttl}  ->
             line 2, column 30: {ttl} is a duration and needs a unit; use {ttl_ms} or {ttl_s}
         {ttl_ms}  -> -> {fence}  ->
-            line 2, column 30: unknown placeholder {fence}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {wait_s} {now_ms} {now_s} {until_ms} {until_s} {elapsed_ms}
+            line 2, column 30: unknown placeholder {fence}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {wait_ms} {wait_s} {now_ms} {now_s} {until_ms} {until_s} {elapsed_ms}
         -> -> =>
             line 2, column 39: expected `-> pattern: outcome, ...`, found "=>"
         OK: next -> OK next
@@ -271,9 +271,9 @@ fn errors_show_the_position_and_valid_alternatives() {
         {ttl_ms}  -> -> {ttl_ms + token}  ->
             line 2, column 39: invalid arithmetic in {ttl_ms + token}; combine integers and numeric placeholders with + - * / and parentheses
         {ttl_ms}  -> -> {2 * tll_ms}  ->
-            line 2, column 34: unknown placeholder {tll_ms}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {wait_s} {now_ms} {now_s} {until_ms} {until_s} {elapsed_ms}; hint: did you mean "{ttl_ms}"?
+            line 2, column 34: unknown placeholder {tll_ms}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {wait_ms} {wait_s} {now_ms} {now_s} {until_ms} {until_s} {elapsed_ms}; hint: did you mean "{ttl_ms}"?
         acquire: -> acquire, on a quorum:\n    if {now_s} > 0: retry
-            line 1, column 1: a lock on a quorum needs Redis commands in `acquire` and `release`, must start each section with a command, and cannot use `shared`, `reentrant`, `once`, channels, variables that outlast an attempt or a renewal, `{elapsed_ms}` or a renewal modifier
+            line 1, column 1: a lock on a quorum needs Redis commands in `acquire` and `release`, must start each section with a command, and cannot use `shared`, `reentrant`, `once`, channels, variables that outlast an attempt or a renewal, `{elapsed_ms}`, `{wait_ms}` or a renewal modifier
         @release -> @relaese
             line 4, column 11: script "relaese" is not defined; hint: did you mean "@release"?
         @release 1 -> 'return 1' 1
@@ -336,7 +336,7 @@ fn only_duration_parameters_take_a_unit() {
         ok: 2 lines
         line 5, column 13: {limit} is a duration and needs a unit; use {limit_ms} or {limit_s}
         line 5, column 9: {n} is an integer and takes no unit; use {n}
-        line 5, column 9: unknown placeholder {m}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {wait_s} {now_ms} {now_s} {until_ms} {until_s} {elapsed_ms} {n} {limit_ms}"#]].assert_eq(&["{n} {limit_ms}", "{n} {limit}", "{n_ms} {limit_s}", "{m} 1"].map(diagnose).join("\n"));
+        line 5, column 9: unknown placeholder {m}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {wait_ms} {wait_s} {now_ms} {now_s} {until_ms} {until_s} {elapsed_ms} {n} {limit_ms}"#]].assert_eq(&["{n} {limit_ms}", "{n} {limit}", "{n_ms} {limit_s}", "{m} 1"].map(diagnose).join("\n"));
 }
 
 #[test]
@@ -345,7 +345,7 @@ fn variables_are_scoped_to_their_section() {
         "acquire:\n  fence = INCR {key}:fence\n  SET {key} {fence}\nrelease:\n  old = GET {key}\n  ECHO {old}\n";
     assert!(Definition::parse(in_scope).is_ok_and(|definition| definition.issues_fencing_tokens()));
     let out_of_scope = "acquire:\nrelease:\n  old = GET {key}\ncheck:\n  ECHO {old}\n";
-    expect!["line 5, column 9: unknown placeholder {old}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {wait_s} {now_ms} {now_s} {until_ms} {until_s} {elapsed_ms}"]
+    expect!["line 5, column 9: unknown placeholder {old}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {wait_ms} {wait_s} {now_ms} {now_s} {until_ms} {until_s} {elapsed_ms}"]
         .assert_eq(&diagnostics(out_of_scope));
 }
 

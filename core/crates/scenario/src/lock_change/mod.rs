@@ -41,13 +41,14 @@ impl Scenario {
     /// ```
     pub fn change_lock(&mut self, lock: &LockSpec, setup: LockSetup) -> Vec<Adaptation> {
         let had_own_database = self.lock.spec().is_some_and(|old| data_faults::has_own_database(self, &old));
-        let (mut adaptations, dropped) = match setup {
+        let (mut adaptations, mut dropped) = match setup {
             LockSetup::AsStated => (servers::keep_stated(self, lock), keep_usable_settings(&mut self.lock, lock)),
             LockSetup::Usual => (servers::use_usual(self, lock), reset_settings(&mut self.lock, lock)),
         };
         if had_own_database && !data_faults::has_own_database(self, lock) {
             data_faults::follow_data(self, &mut adaptations);
         }
+        dropped.extend(self.remove_waits_ignored_by(lock).then(|| "wait".to_owned()));
         adaptations.extend(dropped.into_iter().map(|key| Adaptation::SettingDropped { key }));
         self.expectations.clear();
         adaptations

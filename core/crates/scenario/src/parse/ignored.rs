@@ -2,6 +2,7 @@
 
 use locklab_locks::LockSpec;
 
+use super::key::FOREVER;
 use crate::config::{Diagnostics, Fields};
 use crate::rules;
 use crate::{FaultType, Topology};
@@ -17,6 +18,21 @@ pub(super) fn keys(
     let table = root.value(section).and_then(|value| value.get_ref().as_table());
     for key in table.iter().flat_map(|table| table.keys()) {
         diagnostics.report(&key.span(), rules::lock::has_effect(section, key.get_ref(), topology, specs));
+    }
+}
+
+/// Reports each `wait`, in `[lock]` or in a `[[client]]`, that none of `specs` obeys.
+pub(super) fn waits(root: &Fields, specs: &[&LockSpec], diagnostics: &mut Diagnostics) {
+    let clients = root.value("client").and_then(|clients| clients.get_ref().as_array());
+    let tables = root.value("lock").into_iter().chain(clients.into_iter().flatten());
+    for value in tables.filter_map(|table| table.get_ref().get("wait")) {
+        let wait = match value.get_ref().as_str().map(|text| (text, text.parse())) {
+            Some((FOREVER, _)) => None,
+            Some((_, Ok(limit))) => Some(limit),
+            // An invalid value has been reported.
+            _ => continue,
+        };
+        diagnostics.report(&value.span(), rules::lock::obeys_wait(wait, specs));
     }
 }
 

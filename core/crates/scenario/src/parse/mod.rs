@@ -227,13 +227,14 @@ fn scenario(
     // These checks need every lock that may run: the selected ones, the one in `[lock]`, and those in `[expect.LOCK]`.
     if let Some(lock) = &lock {
         parameters::validate_parameters(lock, &named_locks, selected, diagnostics);
-        // `--lock FILE` puts a definition in the place of the lock for which `[servers]` was written.
+        // `--lock FILE` puts a definition in the place of the lock for which `[servers]` and `wait` were written.
         let has_replaced_lock = !lock.spec.is_built_in() && selected.contains(&&*lock.spec.name);
         let selected = selected.iter().filter_map(|name| locklab_locks::lookup(name));
         let mut specs: Vec<&LockSpec> = selected.collect();
         specs.push(&lock.spec);
         if !has_replaced_lock {
             ignored::keys(&root, "servers", servers.topology.as_ref(), &specs, diagnostics);
+            ignored::waits(&root, &specs, diagnostics);
         }
         specs.extend(&named_locks);
         ignored::keys(&root, "lock", servers.topology.as_ref(), &specs, diagnostics);

@@ -1,16 +1,18 @@
 //! The rules of the `[lock]` table.
 //!
 //! A scenario can name several locks: its own, and those that have an `[expect.LOCK]` table. A value must suit each
-//! lock that uses it, and a key must be used by at least one. The servers must suit its own lock.
+//! lock that uses it, and a key must be used by at least one. The servers and `wait` must suit its own lock.
 
 use std::sync::Arc;
 
+use locklab_history::time::Span;
 use locklab_i18n::tr;
 use locklab_locks::{LockSpec, ParamError, ParamErrorKind, Params, Range};
 
 use super::name;
 use crate::config::{Problem, excerpt};
 use crate::ignored::{has_unused_nodes, is_unsupported};
+use crate::waiting::Waiting;
 use crate::{LockSettings, Topology};
 
 /// Checks the name of a lock that the scenario defines.
@@ -40,6 +42,22 @@ pub(crate) fn has_effect(
         Problem::at_key(key, tr!("this `{key}` setting has no effect on the lock `{lock}`", key, lock = locks[0].name))
             .hint(tr!("remove it, or choose a lock that supports it"))
     })
+}
+
+/// Checks that one of `locks` obeys a stated `wait`, where `None` is `"forever"`.
+pub(crate) fn obeys_wait(wait: Option<Span>, locks: &[&LockSpec]) -> Option<Problem> {
+    if locks.iter().any(|lock| Waiting::of(lock).obeys(wait)) {
+        return None;
+    }
+    let lock = &locks[0].name;
+    let message = match Waiting::of(locks[0]) {
+        Waiting::Never => tr!("the lock `{lock}` cannot obey this `wait`: it makes a single attempt", lock),
+        Waiting::InServer | Waiting::InServerUnlessLimited | Waiting::InClient => {
+            tr!("the lock `{lock}` cannot obey this `wait`: it blocks in the database until the lock is free", lock)
+        }
+    };
+    let hint = tr!("remove it, or use a lock that retries, such as a `definition` with the outcome `retry`");
+    Some(Problem::at_key("wait", message).hint(hint))
 }
 
 /// Checks that one of `locks` has a lock-specific parameter with this name.

@@ -2,12 +2,13 @@
 
 use std::ops::Range;
 
+use locklab_history::Section;
 use locklab_history::wire::Command;
 use locklab_i18n::{Text, tr};
 use locklab_locks::dsl::{Definition, DefinitionLine, Part, Template};
 use locklab_locks::{Implementation, LockSpec};
 use locklab_servers::database::SqlError;
-use locklab_servers::database::sql::SqlStatement;
+use locklab_servers::database::sql::{Advisory, AdvisoryCall, Locking, SqlStatement};
 
 use crate::config::Problem;
 
@@ -30,6 +31,19 @@ pub(crate) fn invalid_sql(lock: &LockSpec, text: &str) -> Vec<InvalidSql> {
     lines.sort_by_key(|line| line.number);
     lines.dedup_by_key(|line| line.number);
     lines.into_iter().filter_map(|line| check_line(line, text)).collect()
+}
+
+/// Returns whether a statement of the acquire waits in the database until the lock is free.
+pub(crate) fn blocks_in_database(lock: &LockSpec) -> bool {
+    let Implementation::Interpreted(definition) = &lock.implementation else { return false };
+    let acquire = definition.lines.iter().filter(|line| line.section == Section::Acquire && line.is_sql());
+    acquire.filter_map(|line| parse_with(line, "1").ok()).any(|statement| {
+        matches!(
+            statement,
+            SqlStatement::Select { locking: Some(Locking::Wait), .. }
+                | SqlStatement::Advisory(Advisory::Call(AdvisoryCall::Lock | AdvisoryCall::TransactionLock, _))
+        )
+    })
 }
 
 /// Checks the statement of a `command` fault.
@@ -72,7 +86,7 @@ fn render(word: &Template, value: &str) -> String {
         Part::Script(source) | Part::ScriptHash(source, _) => &**source,
         Part::Key | Part::KeyTag | Part::Token | Part::Client => value,
         Part::Variable(_) | Part::Element(..) | Part::Parameter(..) => value,
-        Part::TtlMillis | Part::TtlSeconds | Part::WaitSeconds | Part::ElapsedMillis => "1",
+        Part::TtlMillis | Part::TtlSeconds | Part::WaitSeconds | Part::WaitMillis | Part::ElapsedMillis => "1",
         Part::Now(_) | Part::Until(_) | Part::Arithmetic(_) => "1",
     });
     parts.collect()

@@ -35,7 +35,7 @@ impl Scenario {
         self.validate_lock(&keys_of("lock", &stated), &locks)?;
         self.validate_resources()?;
         self.validate_links()?;
-        self.validate_clients()?;
+        self.validate_clients(&lock)?;
         if let Some((index, problem)) = rules::kind::usage(&self.resources, &self.clients) {
             return Err(Section::Resource(index).error(problem));
         }
@@ -124,7 +124,7 @@ impl Scenario {
         Ok(())
     }
 
-    fn validate_clients(&self) -> Result<(), InvalidScenario> {
+    fn validate_clients(&self, lock: &LockSpec) -> Result<(), InvalidScenario> {
         Section::TopLevel.check(rules::client::count(self.clients.len()))?;
         let names: Vec<_> = self.clients.iter().map(|client| client.name.clone()).collect();
         let servers: Vec<_> =
@@ -148,6 +148,7 @@ impl Scenario {
             section.check(rules::client::shared_operation(client, &self.clients[..index], &self.resources))?;
             section.check(rules::key::same_in_each_run(client, &self.lock.keys))?;
             section.check(references::reactions(client))?;
+            section.check(client.wait.and_then(|limit| rules::lock::obeys_wait(Some(limit), &[lock])))?;
         }
         Ok(())
     }

@@ -10,9 +10,12 @@ use locklab_locks::{LockSpec, ServerRequirement};
 const PLACEHOLDERS: [(&str, &str); 4] =
     [("'{key}'", ":lock_name"), ("'{token}'", ":owner_token"), ("{now_ms}", ":now_ms"), ("{until_ms}", ":until_ms")];
 
-const IN_MYSQL: [(&str, &str); 5] = [
-    // A year, because MariaDB does not accept MySQL's -1 for no limit.
-    ("pg_advisory_lock(hashtext('{key}'))", "GET_LOCK('{key}', 31536000)"),
+/// The timeout of `GET_LOCK` for a client without a limit. MariaDB does not accept MySQL's -1.
+const YEAR: Span = Span::from_secs(31_536_000);
+
+const IN_MYSQL: [(&str, &str); 6] = [
+    ("pg_advisory_lock(hashtext('{key}'))", "GET_LOCK('{key}', {wait_s})"),
+    ("pg_try_advisory_lock(hashtext('{key}'))", "GET_LOCK('{key}', {wait_s})"),
     ("pg_advisory_unlock(hashtext('{key}'))", "RELEASE_LOCK('{key}')"),
     ("interval '{ttl_ms} ms'", "INTERVAL {ttl_ms}000 MICROSECOND"),
     ("now()", "now(3)"),
@@ -35,7 +38,9 @@ pub(super) enum Failure {
     NoRow,
     /// It matches no row while the lock is taken.
     NoMatch,
-    /// It returns 0 or NULL, as MySQL's `GET_LOCK` does if its query is killed.
+    /// It returns false while the lock is taken.
+    False,
+    /// It returns 0 or NULL, as MySQL's `GET_LOCK` does after its timeout, or if its query is killed.
     NotOne,
     /// It waits until it has the lock, or fails with an error.
     Error,
@@ -43,33 +48,44 @@ pub(super) enum Failure {
 
 impl DatabaseLock {
     /// Returns `None` for any other lock, and for one that the database does not have. A listing only names those.
-    pub fn new(lock: &LockSpec, ttl: Span, dialect: Dialect) -> Option<DatabaseLock> {
+    /// `wait` is the client's limit.
+    pub fn new(lock: &LockSpec, ttl: Span, wait: Option<Span>, dialect: Dialect) -> Option<DatabaseLock> {
         if lock.requires != ServerRequirement::Database || !lock.is_built_in() {
             return None;
         }
         let statements = Statement::all(&lock.source);
-        let (acquire, release) = (last_of("acquire", &statements)?, last_of("release", &statements)?);
+        // A lock with two ways to acquire has the one that blocks first, and then the one for a limited wait.
+        let mut ways = commands("acquire", &statements).filter(|it| !["BEGIN", "ROLLBACK"].contains(&it.code.word(0)));
+        let acquire = if wait.is_some() { ways.last()? } else { ways.next()? };
+        let release = commands("release", &statements).last()?;
+        let in_postgres = if wait.is_some() { Failure::False } else { Failure::Error };
         let failure = match (lock.uses_lock_table(), lock.has_lease) {
             (true, true) => Failure::NoMatch,
             (true, false) => Failure::NoRow,
             (false, _) if lock.is_session_scoped() && dialect == Dialect::Mysql => Failure::NotOne,
-            (false, _) if lock.is_session_scoped() => Failure::Error,
+            (false, _) if lock.is_session_scoped() => in_postgres,
             // MySQL's named locks all belong to the session.
-            (false, _) if lock.is_transaction_scoped() && dialect == Dialect::Postgres => Failure::Error,
+            (false, _) if lock.is_transaction_scoped() && dialect == Dialect::Postgres => in_postgres,
             (false, _) => return None,
         };
         Some(DatabaseLock {
             acquire_verb: acquire.code.word(0).to_owned(),
             release_verb: release.code.word(0).to_owned(),
             failure,
-            acquire: in_dialect(acquire, ttl, dialect),
+            acquire: in_dialect(acquire, ttl, dialect).replace("{wait_s}", &whole_seconds(wait.unwrap_or(YEAR))),
             release: in_dialect(release, ttl, dialect),
         })
     }
 }
 
-fn last_of<'s>(section: &str, statements: &'s [Statement]) -> Option<&'s Statement> {
-    statements.iter().rfind(|statement| statement.section == section && !statement.is_header)
+fn commands<'s>(section: &str, statements: &'s [Statement]) -> impl Iterator<Item = &'s Statement> {
+    let is_sql = |it: &Statement| it.code.word(0).starts_with(|letter: char| letter.is_ascii_uppercase());
+    statements.iter().filter(move |statement| statement.section == section && is_sql(statement))
+}
+
+/// Rounds up, because MySQL takes no fractions.
+fn whole_seconds(wait: Span) -> String {
+    wait.micros().div_ceil(1_000_000).to_string()
 }
 
 fn in_dialect(statement: &Statement, ttl: Span, dialect: Dialect) -> String {
@@ -77,7 +93,7 @@ fn in_dialect(statement: &Statement, ttl: Span, dialect: Dialect) -> String {
         Dialect::Postgres => &[][..],
         Dialect::Mysql => &IN_MYSQL,
     };
-    let text = respell(statement.command_text().trim(), spellings);
+    let text = respell(&statement.code.words.join(" "), spellings);
     respell(&text, &PLACEHOLDERS).replace("{ttl_ms}", &ttl.as_millis().to_string())
 }
 

@@ -31,6 +31,8 @@ pub(super) enum Condition {
     CacheHit,
     /// The statement returned anything but 1, including NULL.
     NotOne,
+    /// The statement returned false.
+    False,
     /// This Redis key does not exist.
     Missing(String),
     /// A test of the value that was read.
@@ -122,6 +124,7 @@ impl Condition {
             Condition::Reply(Signal::Reply(word)) => tr!("if the reply is `{word}`", word),
             Condition::KeyFound => tr!("if the operation's key was found"),
             Condition::NotOne => tr!("if the result is not 1"),
+            Condition::False => tr!("if the result is false"),
             Condition::CacheHit => tr!("if the entry was found"),
             Condition::Missing(key) => tr!("if {key} is missing", key),
             Condition::Test(test) => tr!("if {test}", test),

@@ -14,7 +14,7 @@ use super::line::{Action, Condition, Line};
 /// Returns the lines of a step.
 pub(super) fn lines(client: Client, step: usize) -> Vec<Line> {
     let worker = client.worker();
-    match (worker.steps[step], &client.side.database_lock) {
+    match (worker.steps[step], &client.side.database_lock(worker.wait)) {
         _ if client.side.system.lock.is_no_op() => Vec::new(),
         (ClientStep::Lock { slot, .. }, Some(lock)) => lock_in_database(client, step, slot, lock),
         (ClientStep::Lock { slot, ttl, .. }, None) => {
@@ -59,8 +59,15 @@ fn lock_in_database(client: Client, step: usize, slot: u8, lock: &DatabaseLock) 
     let mut lines = Vec::from_iter(begins.then(|| Line::statement("BEGIN", "BEGIN")));
     lines.push(labelled(&lock.acquire_verb, &lock.acquire, &title(client, slot, None)));
     let not_locked = [undo.clone(), on_failure(client, step, slot)].concat();
-    if lock.failure == Failure::NoMatch && wait == Some(Span::ZERO) {
-        lines.push(Line::branch(Condition::Reply(Signal::NoMatch), not_locked));
+    // The statement's own result is final if the client makes one attempt, or if the statement has the timeout.
+    let last_result = match (lock.failure, wait) {
+        (Failure::NoMatch, Some(Span::ZERO)) => Some(Condition::Reply(Signal::NoMatch)),
+        (Failure::False, Some(Span::ZERO)) => Some(Condition::False),
+        (Failure::NotOne, Some(_)) => Some(Condition::NotOne),
+        _ => None,
+    };
+    if let Some(condition) = last_result {
+        lines.push(Line::branch(condition, not_locked));
         return lines;
     }
     if shows_failure(client) {
@@ -71,6 +78,7 @@ fn lock_in_database(client: Client, step: usize, slot: u8, lock: &DatabaseLock) 
             lines.push(Line::branch(Condition::Reply(Signal::NoRow), [undo, client.stop(step, Action::Fail)].concat()))
         }
         Failure::NoMatch => lines.push(Line::branch(Condition::Reply(Signal::NoMatch), vec![Action::WaitAndRepeat])),
+        Failure::False => lines.push(Line::branch(Condition::False, vec![Action::WaitAndRepeat])),
         Failure::NotOne => lines.push(Line::branch(Condition::NotOne, client.stop(step, Action::Fail))),
         Failure::Error => {}
     }
@@ -82,10 +90,8 @@ fn labelled(verb: &str, statement: &str, label: &Text) -> Line {
     Line::Step { verb: Text::same(verb), text }
 }
 
-/// Returns how long the client waits for the lock. A statement that blocks in the database ignores the file's `wait`.
 fn wait(client: Client) -> Option<Span> {
-    let blocks = client.side.database_lock.as_ref().is_some_and(|lock| lock.failure != Failure::NoMatch);
-    client.worker().wait.filter(|_| !blocks)
+    client.worker().wait
 }
 
 /// A client that waits for ever and stops on an error needs no branch, unless that is the change.

@@ -15,7 +15,7 @@ pub(super) fn rows(old: &Side, new: &Side, lines: &[Line]) -> Vec<Row> {
 
 fn lock_table(old: &Side, new: &Side) -> Vec<Text> {
     let (old_lock, lock, dialect) = (&old.system.lock, &new.system.lock, new.dialect);
-    if new.database_lock.is_none() || !lock.uses_lock_table() {
+    if new.database_lock(None).is_none() || !lock.uses_lock_table() {
         return Vec::new();
     }
     let mut columns = Vec::new();
@@ -51,7 +51,10 @@ fn comments(old: &Side, new: &Side, lines: &[Line]) -> Vec<Text> {
     let key_stores = Vec::from_iter(specs.iter().filter(|spec| spec.keys != KeyUse::Ignored).map(|spec| spec.store));
     let mut comments = Vec::new();
     let lock = &new.system.lock;
-    if lock.name != old.system.lock.name && lock.is_built_in() && new.system.takes_lock() && new.database_lock.is_none()
+    if lock.name != old.system.lock.name
+        && lock.is_built_in()
+        && new.system.takes_lock()
+        && new.database_lock(None).is_none()
     {
         comments.push(tr!(
             "-- `locklab explain {lock}` prints the commands behind the new lock and unlock.",

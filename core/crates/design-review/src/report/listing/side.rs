@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use locklab_edits::System;
 use locklab_guards::Dialect;
+use locklab_history::time::Span;
 use locklab_history::{CellId, ResourceKind};
 use locklab_resource::{CellSpec, ResourceStore};
 use locklab_scenario::{ResourceSettings, Scenario};
@@ -20,8 +21,8 @@ pub(super) struct Side<'a> {
     pub dialect: Dialect,
     /// The plan's cells, as they are printed.
     pub cells: Vec<CellSpec>,
-    /// The lock, if its statements are shown: because it is new, or because it is the transaction of the other steps.
-    pub database_lock: Option<DatabaseLock>,
+    /// Whether the lock's statements are shown: because it is new, or because it is the transaction of the other steps.
+    shows_lock: bool,
 }
 
 impl<'a> Side<'a> {
@@ -37,10 +38,14 @@ impl<'a> Side<'a> {
         } else {
             previous.is_some_and(|previous| previous.lock.name != system.lock.name)
         };
-        let database_lock = DatabaseLock::new(&system.lock, system.ttl(), dialect).filter(|_| shows_lock);
         let cells = plan.data.cells.iter().zip(system.scenario.cells());
         let cells = cells.map(|(spec, (_, resource))| printed(spec, resource, &system.scenario)).collect();
-        Some(Side { system, plan, dialect, cells, database_lock })
+        Some(Side { system, plan, dialect, cells, shows_lock })
+    }
+
+    /// Returns the lock of a client that waits this long, if its statements are shown.
+    pub fn database_lock(&self, wait: Option<Span>) -> Option<DatabaseLock> {
+        DatabaseLock::new(&self.system.lock, self.system.ttl(), wait, self.dialect).filter(|_| self.shows_lock)
     }
 
     pub fn spec(&self, cell: CellId) -> &CellSpec {
@@ -58,7 +63,7 @@ impl<'a> Side<'a> {
             ResourceStore::Redis => "Redis",
             ResourceStore::Database | ResourceStore::Separate => self.dialect.name(),
         });
-        let of_lock = self.database_lock.iter().map(|_| self.dialect.name());
+        let of_lock = self.database_lock(None).map(|_| self.dialect.name());
         BTreeSet::from_iter(of_data.chain(of_lock)).into_iter().collect()
     }
 

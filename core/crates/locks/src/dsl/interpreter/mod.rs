@@ -79,6 +79,8 @@ impl Interpreter {
 
     fn start_attempt(&mut self, cx: &mut Context, mut attempt: Attempt) {
         attempt.acquisition.start_attempt(cx, &self.program);
+        let deadline = attempt.deadline.0.filter(|_| self.program.reads_wait_left);
+        attempt.acquisition.wait_left = deadline.map(|deadline| deadline.max(cx.now).since(cx.now));
         self.abandon_renewal_transactions(cx);
         let step = attempt.acquisition.start(cx, &self.program, Section::Acquire);
         self.continue_acquire(cx, attempt, cx.now, step);
@@ -132,7 +134,8 @@ impl Interpreter {
         cx.emit(LockEvent::AcquireFailed { reason });
     }
 
-    fn finish_acquire(&mut self, cx: &mut Context, acquisition: Acquisition, started_at: Instant) {
+    fn finish_acquire(&mut self, cx: &mut Context, mut acquisition: Acquisition, started_at: Instant) {
+        acquisition.wait_left = None;
         self.subscriptions.close(cx, self.program.params.node());
         if let Some(hold) = self.reentrant_hold() {
             hold.depth += 1;
@@ -401,10 +404,12 @@ impl StateMachine for Interpreter {
             }
         };
         let at = cx.now + attempt.backoff.advance(&self.program.params, jitter);
-        if attempt.deadline.allows(at) {
-            self.state = State::BackingOff(attempt, at);
-        } else {
-            self.fail_acquire(cx, reason);
+        let had_time_left = attempt.acquisition.wait_left.take().is_some_and(|left| left > Span::ZERO);
+        match attempt.deadline.0 {
+            _ if attempt.deadline.allows(at) => self.state = State::BackingOff(attempt, at),
+            // A definition that watches `{wait_ms}` must see it reach 0, so that it can clean up before it gives up.
+            Some(deadline) if had_time_left => self.state = State::BackingOff(attempt, deadline.max(cx.now)),
+            _ => self.fail_acquire(cx, reason),
         }
     }
 

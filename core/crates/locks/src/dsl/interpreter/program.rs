@@ -37,6 +37,8 @@ pub(crate) struct Program {
     pub uses_transactions: bool,
     /// Whether the definition uses `{wait_s}`.
     reads_wait: bool,
+    /// Whether the definition uses `{wait_ms}`.
+    pub reads_wait_left: bool,
 }
 
 /// The values of the placeholders that vary between acquisitions.
@@ -51,6 +53,8 @@ pub(crate) struct Bindings<'a> {
     pub extension: Option<Span>,
     /// The caller's wait limit, for `{wait_s}`.
     pub wait: Option<Span>,
+    /// What is left of that limit, for `{wait_ms}`.
+    pub wait_left: Option<Span>,
     pub variables: Option<&'a [Reply]>,
     /// The client's wall clock in milliseconds.
     pub now_ms: i64,
@@ -102,6 +106,7 @@ impl Program {
         let constant_args = Vec::new();
         let mut program = Program {
             uses_transactions: definition.uses_transactions(),
+            reads_wait_left: definition.uses(|part| *part == Part::WaitMillis),
             definition,
             identity,
             params,
@@ -206,6 +211,9 @@ impl Program {
             Part::TtlMillis => bindings.ttl.as_millis().to_string(),
             Part::TtlSeconds => whole_seconds(bindings.ttl).to_string(),
             Part::WaitSeconds => bindings.wait.unwrap_or(bindings.ttl).micros().div_ceil(1_000_000).max(1).to_string(),
+            Part::WaitMillis => {
+                bindings.wait_left.map(|left| left.micros().div_ceil(1_000).to_string()).unwrap_or_default()
+            }
             Part::Now(unit) => time(bindings.now_ms, *unit).to_string(),
             Part::Until(unit) => time(bindings.expires_at, *unit).to_string(),
             Part::ElapsedMillis => bindings.elapsed.as_millis().to_string(),
@@ -224,7 +232,7 @@ impl Program {
 
 /// Returns whether a placeholder depends on a clock, the wait or a reply, and so can change within an acquisition.
 fn is_dynamic(part: &Part) -> bool {
-    part.is_clock() || matches!(part, Part::ElapsedMillis | Part::WaitSeconds | Part::Variable(_) | Part::Element(..))
+    part.is_clock() || part.is_wait() || matches!(part, Part::ElapsedMillis | Part::Variable(_) | Part::Element(..))
 }
 
 fn format_value(value: &LockParameter, unit: Unit) -> String {

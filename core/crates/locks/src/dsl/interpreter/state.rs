@@ -105,6 +105,8 @@ pub(super) struct Acquisition {
     pub lease_start: Option<Instant>,
     /// The caller's wait limit. `None` if the definition does not use `{wait_s}`.
     pub wait: Option<Span>,
+    /// The value of `{wait_ms}`. `None` between attempts, and if the definition does not use it.
+    pub wait_left: Option<Span>,
     pub variables: Variables,
     /// Cached commands, so that retries need not render them again.
     commands: Unhashed<Arc<[Option<Arc<Command>>]>>,
@@ -121,6 +123,7 @@ impl Acquisition {
             expires_at: 0,
             lease_start: None,
             wait: None,
+            wait_left: None,
             variables: None,
             commands,
         }
@@ -167,6 +170,7 @@ impl Acquisition {
         Bindings {
             extension: self.extension,
             wait: self.wait,
+            wait_left: self.wait_left,
             variables: self.variables(),
             now_ms: cx.wall.millis(),
             expires_at: self.expires_at,
