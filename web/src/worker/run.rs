@@ -23,17 +23,28 @@ pub struct FinishedRun {
     ignored_settings: Vec<IgnoredSetting>,
     adaptations: Vec<Adaptation>,
     implied_guard: Option<String>,
+    assumptions: Vec<Text>,
     replay_code: Option<ReplayCode>,
 }
 
 impl From<FinishedRun> for CheckedRun {
     fn from(run: FinishedRun) -> CheckedRun {
-        let FinishedRun { history, explanation, fix, adaptations, ignored_settings, implied_guard, replay_code } = run;
+        let FinishedRun {
+            history,
+            explanation,
+            fix,
+            adaptations,
+            ignored_settings,
+            implied_guard,
+            assumptions,
+            replay_code,
+        } = run;
         CheckedRun {
             explanation,
             fix,
             ignored_settings,
             implied_guard,
+            assumptions,
             replay_code,
             adaptations,
             ..CheckedRun::new(history)
@@ -49,9 +60,26 @@ pub(crate) fn simulate(spec: &RunSpec) -> Result<Simulation, Error> {
     Ok(match result.outcome {
         RunStatus::Checked(run) => {
             let CheckedRun {
-                history, explanation, fix, adaptations, ignored_settings, implied_guard, replay_code, ..
+                history,
+                explanation,
+                fix,
+                adaptations,
+                ignored_settings,
+                implied_guard,
+                assumptions,
+                replay_code,
+                ..
             } = *run;
-            Ok(FinishedRun { history, explanation, fix, adaptations, ignored_settings, implied_guard, replay_code })
+            Ok(FinishedRun {
+                history,
+                explanation,
+                fix,
+                adaptations,
+                ignored_settings,
+                implied_guard,
+                assumptions,
+                replay_code,
+            })
         }
         RunStatus::NotApplicable { reason, .. } => Err(reason),
     })

@@ -272,6 +272,7 @@ fn write_findings(doc: &mut Document, run: &CheckedRun) {
     if let Some(note) = run.implied_guard_note().or_else(|| run.unchecked_tokens_note()) {
         doc.field(tr!("Guard"), note);
     }
+    doc.field(tr!("Assumes"), Text::join_clauses(run.assumptions.clone()));
     // Without these warnings, a reader could conclude that the lock tolerated the faults.
     let ineffective = run.report.ineffective_faults.iter().map(|fault| &fault.reason);
     let cut_off = run.cut_off_warning();

@@ -7,6 +7,7 @@
 //! RunSpec --load--> LoadedScenario --prepare--> PreparedRun --simulate--> History --finish--> RunResult
 //! ```
 
+mod assumptions;
 mod counterfactual;
 
 mod document;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use locklab_history::{AdaptedFaults, History};
 use locklab_i18n::Text;
 use locklab_locks::LockSpec;
-use locklab_scenario::{Adaptation, ExecutionMode, Scenario};
+use locklab_scenario::{Adaptation, ExecutionMode, Scenario, StatedKeys};
 use locklab_servers::redis::Scripting;
 use locklab_simulator::{NotApplicable, Plan};
 
@@ -84,6 +84,10 @@ impl<'a> PreparedRun<'a> {
         run.ignored_settings = self.loaded.ignored_settings(self.lock, execution);
         if run.report.corrupting_properties.is_empty() {
             run.long_delivery = super::redelivery::warning(&self.plan, &run.history);
+        }
+        if run.report.harms(&run.history.header).is_empty() {
+            let stated = StatedKeys::new(&self.loaded.text());
+            run.assumptions = super::assumptions::relied_on(self.scenario(), self.lock, &run.history, &stated);
         }
         run.implied_guard = self.loaded.scenario.implied_guard(self.lock).map(str::to_owned);
         run.expectation = check_expectation(self.loaded.expectation(self.lock), &run);

@@ -151,6 +151,8 @@ pub struct CheckedRun {
     pub long_delivery: Option<Text>,
     /// The guard that the lock includes, if the scenario sets none: `fencing` for the lock `fenced`.
     pub implied_guard: Option<String>,
+    /// The defaults on which a run without harm relied, each as a clause.
+    pub assumptions: Vec<Text>,
     /// The settings of the scenario that had no effect.
     pub ignored_settings: Vec<IgnoredSetting>,
     /// What had to change in the scenario for this lock.
@@ -173,6 +175,7 @@ impl CheckedRun {
             other_deployment: None,
             long_delivery: None,
             implied_guard: None,
+            assumptions: Vec::new(),
             ignored_settings: Vec::new(),
             adaptations: Vec::new(),
         }

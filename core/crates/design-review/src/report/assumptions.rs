@@ -152,6 +152,12 @@ fn defaults(current: &System, best: &System, stated: &StatedKeys) -> Vec<Text> {
         );
         clauses.extend(assumed_wait(current, stated));
     }
+    let stops = best.takes_lock() && !stated.contains("client", "on_acquire_failure");
+    clauses.extend(stops.then(|| tr!("a client stops if locking fails")));
+    let has_session = best.takes_lock() && (best.lock.is_session_scoped() || best.lock.is_transaction_scoped());
+    if has_session && !stated.contains("servers", "keep_alive") {
+        clauses.push(tr!("the database notices a lost client at once"));
+    }
     match current.topology() {
         _ if !best.uses_servers() || best.topology() != current.topology() => {}
         Topology::Single if !stated.contains("servers", "redis") => clauses.push(tr!("Redis is a single server")),
