@@ -35,6 +35,7 @@ mod library_models;
 mod lock_change;
 mod lock_code;
 mod lock_keys;
+mod lock_settings;
 mod long_timeline;
 mod matrix;
 mod outdated_reads;
