@@ -3,6 +3,7 @@
 //! Most defaults are the worst case, such as no guard and no persistence. These are not, so a run without harm names
 //! each one that the file leaves out and that the run relied on.
 
+use locklab_history::wire::ClientId;
 use locklab_history::{ClientEvent, ClientStep, EventKind, History, LockEvent};
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
@@ -21,37 +22,45 @@ pub(super) fn relied_on(scenario: &Scenario, lock: &LockSpec, history: &History,
         });
     let loses_session = (lock.is_session_scoped() || lock.is_transaction_scoped())
         && has_fault(|kind| matches!(kind, FaultKind::Partition { .. }));
-    let fences_reads = history.header.checks_tokens() && steps().any(|step| step.is_read());
-    let errors = Vec::from_iter(history.events.iter().filter_map(|event| reaction_key(&event.kind)));
+    let mut fenced = scenario.resources.iter().enumerate().filter(|(_, it)| it.guard_for(lock).checks_tokens());
+    let fences_reads =
+        fenced.any(|(index, _)| !stated.resource_has(index, "fence_reads")) && steps().any(|step| step.is_read());
+    let reacts_by_default = |key: &str| {
+        let mut reactions = history.events.iter().filter_map(|event| reaction(&event.kind));
+        reactions.any(|(worker, own)| {
+            own == key && !stated.client_has(scenario.standby_for(worker.0.into()).unwrap_or(worker), key)
+        })
+    };
 
     let mut clauses = Vec::new();
-    let mut add = |table: &str, key: &str, is_relied_on: bool, default: Text| {
-        if is_relied_on && !stated.contains(table, key) {
-            clauses.push(tr!("{default} (`{key}`)", default, key));
-        }
+    let mut add = |key: &str, is_relied_on: bool, default: Text| {
+        clauses.extend(is_relied_on.then(|| tr!("{default} (`{key}`)", default, key)));
     };
-    add("lock", "ttl", uses_ttl, tr!("the lease is {ttl}", ttl = scenario.lock.ttl));
-    add("servers", "lag", loses_writes, tr!("replicas lag by {lag}", lag = Replication::DEFAULT_LAG));
-    add("servers", "keep_alive", loses_session, tr!("the database notices a lost client at once"));
-    add("resource", "fence_reads", fences_reads, tr!("reads also check and record the token"));
+    add("ttl", uses_ttl && !stated.contains("lock", "ttl"), tr!("the lease is {ttl}", ttl = scenario.lock.ttl));
+    let lag = tr!("replicas lag by {lag}", lag = Replication::DEFAULT_LAG);
+    add("lag", loses_writes && !stated.contains("servers", "lag"), lag);
+    let notices = tr!("the database notices a lost client at once");
+    add("keep_alive", loses_session && !stated.contains("servers", "keep_alive"), notices);
+    add("fence_reads", fences_reads, tr!("reads also check and record the token"));
     for key in ["on_acquire_failure", "on_resource_timeout"] {
-        add("client", key, errors.contains(&key), tr!("a client stops at an error"));
+        add(key, reacts_by_default(key), tr!("a client stops at an error"));
     }
     let goes_on = scenario.clients.iter().any(|client| client.steps.iter().filter(|it| it.is_effect()).count() > 1);
-    let is_rejected = goes_on && errors.contains(&"on_write_rejected");
-    add("client", "on_write_rejected", is_rejected, tr!("a client stops if its update is rejected"));
+    let stops = tr!("a client stops if its update is rejected");
+    add("on_write_rejected", goes_on && reacts_by_default("on_write_rejected"), stops);
     clauses
 }
 
-/// Returns the key that decides what a client does after this event, if it is an error.
-fn reaction_key(event: &EventKind) -> Option<&'static str> {
-    let EventKind::Client { event, .. } = event else { return None };
-    match event {
+/// If an event is a client's error, returns that client and the key that decides what it does next.
+fn reaction(event: &EventKind) -> Option<(ClientId, &'static str)> {
+    let EventKind::Client { client, event } = event else { return None };
+    let key = match event {
         ClientEvent::Lock { event: LockEvent::AcquireFailed { reason }, .. } if !reason.is_refusal() => {
-            Some("on_acquire_failure")
+            "on_acquire_failure"
         }
-        ClientEvent::ResourceTimeout { .. } => Some("on_resource_timeout"),
-        ClientEvent::ResourceReply { accepted: false, .. } => Some("on_write_rejected"),
-        _ => None,
-    }
+        ClientEvent::ResourceTimeout { .. } => "on_resource_timeout",
+        ClientEvent::ResourceReply { accepted: false, .. } => "on_write_rejected",
+        _ => return None,
+    };
+    Some((*client, key))
 }

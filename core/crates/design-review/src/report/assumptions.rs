@@ -152,7 +152,9 @@ fn defaults(current: &System, best: &System, stated: &StatedKeys) -> Vec<Text> {
         );
         clauses.extend(assumed_wait(current, stated));
     }
-    let stops = best.takes_lock() && !stated.contains("client", "on_acquire_failure");
+    let mut lockers =
+        (0..).map(ClientId).zip(&best.scenario.clients).filter(|(_, it)| best.scenario.keys_of(it).next().is_some());
+    let stops = best.takes_lock() && lockers.any(|(id, _)| !stated.client_has(id, "on_acquire_failure"));
     clauses.extend(stops.then(|| tr!("a client stops if locking fails")));
     let has_session = best.takes_lock() && (best.lock.is_session_scoped() || best.lock.is_transaction_scoped());
     if has_session && !stated.contains("servers", "keep_alive") {
