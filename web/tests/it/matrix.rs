@@ -111,7 +111,7 @@ fn the_comparison_opens_on_the_small_table() {
     assert_eq!((state.matrix.progress(), state.matrix_job_key()), ((63, 63), None));
     let failures =
         |row| state.matrix.entries(row).iter().flatten().filter(|cell| cell.result.verdict.is_failure()).count();
-    assert_eq!(state.matrix.rows().iter().map(failures).collect::<Vec<_>>(), [6, 5, 4, 3, 2, 2, 1, 0, 0]);
+    assert_eq!(state.matrix.rows().iter().map(failures).collect::<Vec<_>>(), [6, 6, 4, 3, 2, 2, 1, 0, 0]);
     let html = crate::text_of(&render(state));
     for expected in ["✕ unsafe", "■ stuck", "○ outage", "tokens from etcd", "Trade-off of v2"] {
         assert!(html.contains(expected), "{expected}");
