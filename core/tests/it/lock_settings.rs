@@ -5,7 +5,7 @@ use locklab_core::api::{self, CheckedRun, RunResult, RunSpec, ScenarioSource};
 use locklab_core::checker::{Property, RunVerdict};
 use locklab_core::design_review::DesignCode;
 use locklab_core::edits::{DesignChange, System};
-use locklab_core::history::{EventKind, Guard};
+use locklab_core::history::{Access, Event, EventKind, Guard, Outcome};
 use locklab_core::scenario::Scenario;
 use locklab_core::view::document::Document;
 use locklab_core::{built_in_locks, find_lock};
@@ -128,8 +128,31 @@ fn an_advisory_lock_obeys_the_wait() {
             let count = |word| sent.iter().filter(|command| command.contains(word)).count();
             assert_eq!(run.report.metrics.grants, grants, "{lock} {wait}");
             assert_eq!(count("pg_try_") == 0, wait == "forever", "{sent:?}");
-            assert_eq!(count("BEGIN"), count("COMMIT") + count("ROLLBACK"), "{sent:?}");
+            assert!(count("BEGIN") <= 1, "{sent:?}");
             assert_eq!(run.ignored_settings, [], "{lock} {wait}");
+        }
+    }
+}
+
+#[test]
+fn a_busy_transaction_lock_leaves_the_transaction_to_its_client() {
+    for steps in ["'begin', 'lock', 'read', '1s', 'write', 'commit'", "'lock', 'read', '1s', 'write', 'unlock'"] {
+        for (reaction, writes, rollbacks) in [("stop", 1, 1), ("continue", 2, 0), ("retry", 2, 0)] {
+            let clients = format!(
+                "client = [{{ name = 'A', steps = [{steps}] }}, \
+                 {{ name = 'B', starts = '100ms', steps = [{steps}], on_acquire_failure = '{reaction}' }}]"
+            );
+            let run = run("advisory-xact", &["lock.wait = '0s'", "resource.stored_in = 'postgresql'", &clients]);
+            let accepted = |access: Access| {
+                let is_match = |event: &&Event| matches!(&event.kind, EventKind::Effect(it) if it.access == access && matches!(it.outcome, Outcome::Accepted(_)));
+                run.history.events.iter().filter(is_match).count()
+            };
+            assert_eq!(
+                (accepted(Access::Write), accepted(Access::Rollback)),
+                (writes, rollbacks),
+                "{steps}, {reaction}"
+            );
+            assert_eq!(run.report.harms(&run.history.header).is_empty(), reaction != "continue", "{steps}, {reaction}");
         }
     }
 }

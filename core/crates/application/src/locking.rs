@@ -77,6 +77,10 @@ impl<L: LockClient> Worker<L> {
                 Reaction::Stop | Reaction::Retry | Reaction::Restart => Standing::Outside,
             };
         }
+        // The client goes on in the transaction that the lock has begun, or else rolls it back.
+        if is_busy && self.plan.refusal_keeps_transaction {
+            self.attempt.transaction.get_or_insert(self.step_index);
+        }
         // A busy try-lock is an answer, unless an earlier delivery may have left work undone.
         let is_final = is_busy && self.plan.wait == Some(Span::ZERO) && self.progress.delivery == 1;
         self.react(reaction, if is_final { Abort::Failed } else { Abort::Interrupted }, now);

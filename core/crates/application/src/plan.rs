@@ -47,6 +47,8 @@ pub struct WorkerPlan {
     pub requests: Requests,
     /// Whether the lock lasts as long as the data's transaction, so that a commit or a rollback releases it.
     pub transaction_holds_lock: bool,
+    /// Whether that transaction is still open after the lock was found busy.
+    pub refusal_keeps_transaction: bool,
     /// `None` if an unfinished operation is not delivered again.
     pub redelivery: Option<Redelivery>,
     /// Whether the client skips its remaining steps if a read shows that this run of a periodic job is already done.

@@ -428,6 +428,16 @@ impl LockSpec {
         matches!(&self.implementation, Implementation::Interpreted(definition) if definition.is_transaction_scoped())
     }
 
+    /// Returns whether a [transaction-scoped](Self::is_transaction_scoped) lock that is busy leaves its transaction open,
+    /// because it gives up without a release.
+    pub fn refuses_in_transaction(&self) -> bool {
+        let Implementation::Interpreted(definition) = &self.implementation else { return false };
+        let mut cases =
+            definition.lines.iter().filter(|line| line.section == Section::Acquire).flat_map(|line| &line.cases);
+        definition.is_transaction_scoped()
+            && cases.any(|case| matches!(case.outcome, CaseAction::Retry | CaseAction::Refused))
+    }
+
     /// Returns whether the lock lives in a database session, so that no transaction affects it.
     pub fn is_session_scoped(&self) -> bool {
         matches!(&self.implementation, Implementation::Interpreted(definition) if definition.is_session_scoped())

@@ -522,6 +522,7 @@ fn client_plan(
     let starts =
         threads.iter().map(|id| global_start(&scenario.clients[usize::from(id.0)])).fold(Time::NEVER, Time::min);
     let start_delay = global_start(client).since(starts);
+    let transaction_holds_lock = matches!(data.database, Some(Machine::Node(_))) && spec.is_transaction_scoped();
     let plan = locklab_application::WorkerPlan {
         name: client.name.clone(),
         steps: client.steps.clone(),
@@ -539,7 +540,8 @@ fn client_plan(
         shares_token: client.shares_token,
         requests: data.requests(scenario, standby_for.unwrap_or(ClientId(id as u16))),
         does_work: client.does_work(&scenario.resources),
-        transaction_holds_lock: matches!(data.database, Some(Machine::Node(_))) && spec.is_transaction_scoped(),
+        transaction_holds_lock,
+        refusal_keeps_transaction: transaction_holds_lock && spec.refuses_in_transaction(),
         redelivery: client.redelivery,
         skip_if_done: client.skip_if_done,
         on_acquire_failure: client.on_acquire_failure,

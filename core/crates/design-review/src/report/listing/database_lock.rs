@@ -55,7 +55,7 @@ impl DatabaseLock {
         }
         let statements = Statement::all(&lock.source);
         // A lock with two ways to acquire has the one that blocks first, and then the one for a limited wait.
-        let mut ways = commands("acquire", &statements).filter(|it| !["BEGIN", "ROLLBACK"].contains(&it.code.word(0)));
+        let mut ways = commands("acquire", &statements).filter(|it| it.code.word(0) != "BEGIN");
         let acquire = if wait.is_some() { ways.last()? } else { ways.next()? };
         let release = commands("release", &statements).last()?;
         let in_postgres = if wait.is_some() { Failure::False } else { Failure::Error };

@@ -404,12 +404,11 @@ impl StateMachine for Interpreter {
             }
         };
         let at = cx.now + attempt.backoff.advance(&self.program.params, jitter);
-        let had_time_left = attempt.acquisition.wait_left.take().is_some_and(|left| left > Span::ZERO);
-        match attempt.deadline.0 {
-            _ if attempt.deadline.allows(at) => self.state = State::BackingOff(attempt, at),
-            // A definition that watches `{wait_ms}` must see it reach 0, so that it can clean up before it gives up.
-            Some(deadline) if had_time_left => self.state = State::BackingOff(attempt, deadline.max(cx.now)),
-            _ => self.fail_acquire(cx, reason),
+        attempt.acquisition.wait_left = None;
+        if attempt.deadline.allows(at) {
+            self.state = State::BackingOff(attempt, at);
+        } else {
+            self.fail_acquire(cx, reason);
         }
     }
 
