@@ -74,6 +74,20 @@ fn a_key_that_does_not_say_who_shares_it_is_an_error() {
 }
 
 #[test]
+fn a_fault_can_name_a_key_as_the_file_writes_it() {
+    for key in ["lock:{register}", "{{shop}}:lock"] {
+        for fault in [format!("evict = '{key}'"), format!("command = 'DEL {key}'")] {
+            let text = format!(
+                "title = 'T'\nlock = {{ kind = 'token-lua', key = '{key}' }}\nclient = [{{ name = 'A', count = 2, work = '2s' }}]\n\
+                 fault = [{{ {fault}, at = '1s' }}]"
+            );
+            let run = support::run(&support::scenario("test", &text), "token-lua");
+            assert!(check(&run.history).verdict(Property::NoLostUpdate).is_violated(), "{fault}");
+        }
+    }
+}
+
+#[test]
 fn sorted_keys_cannot_deadlock() {
     let opposite = "
         title = 'Transfers'

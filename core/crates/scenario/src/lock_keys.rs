@@ -3,21 +3,21 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use locklab_history::wire::LockId;
+use locklab_history::wire::{Command, LockId};
 use locklab_history::{CellId, ClientStep};
 
-use crate::{ClientSettings, KeyTemplate, Placeholder, Scenario};
+use crate::{ClientSettings, Fault, FaultKind, KeyTemplate, Placeholder, Scenario};
 
 impl Scenario {
-    /// Returns the scenario as it runs: its keys are [those that the servers see](Scenario::expanded_keys), and its
-    /// clients have sorted them if `sort_keys` says so.
+    /// Returns the scenario as it runs: its keys are [those that the servers see](Scenario::expanded_keys), also
+    /// in its faults, and its clients have sorted them if `sort_keys` says so.
     ///
     /// # Panics
     /// May panic unless the scenario [can run](Scenario::check_runnable).
     pub fn with_expanded_keys(&self) -> Cow<'_, Scenario> {
         let keys = self.expanded_keys();
         let literal: Vec<KeyTemplate> = keys.iter().map(|key| KeyTemplate::literal(key)).collect();
-        if literal == self.lock.keys && !self.lock.sorts_keys {
+        if !self.lock.sorts_keys && literal == self.lock.keys && !keys.iter().any(|key| key.contains('{')) {
             return Cow::Borrowed(self);
         }
         let mut expanded = self.clone();
@@ -30,6 +30,7 @@ impl Scenario {
                 sort_acquires(client);
             }
         }
+        expanded.faults.iter_mut().for_each(|fault| self.expand_in_fault(fault));
         expanded.lock.keys = literal;
         Cow::Owned(expanded)
     }
@@ -87,6 +88,26 @@ impl Scenario {
             }
         }
         None
+    }
+
+    /// Expands the keys in an eviction or an operator's command, for the client of the trigger or else the first.
+    fn expand_in_fault(&self, fault: &mut Fault) {
+        let named = fault.clients().next().map(|worker| self.settings_of(worker));
+        let client = named.unwrap_or(&self.clients[0]);
+        let expand = |text: &str| {
+            self.lock
+                .keys
+                .iter()
+                .fold(text.to_owned(), |text, key| text.replace(&key.to_string(), &self.expand(key, client)))
+        };
+        match &mut fault.kind {
+            FaultKind::Evict { key, .. } => *key = expand(key).into(),
+            FaultKind::Operator { command, .. } => {
+                *command =
+                    Arc::new(Command::new(command.args().iter().map(|arg| expand(&String::from_utf8_lossy(arg)))));
+            }
+            _ => {}
+        }
     }
 
     fn expand(&self, key: &KeyTemplate, client: &ClientSettings) -> String {
