@@ -9,7 +9,7 @@ use super::program::held_before;
 pub(super) struct Nesting<T> {
     pub outer: T,
     pub inner: T,
-    /// The keys that it already held, exclusively, when it took `outer`.
+    /// The keys that it already held, exclusively, when it took `outer`, and still holds.
     pub gates: Vec<KeyTemplate>,
 }
 
@@ -33,12 +33,12 @@ pub(super) fn cycles<T: PartialEq>(
     nestings
 }
 
-/// Returns the [gates](Nesting::gates) of a client before the step with this index.
-pub(super) fn gates(client: &ClientSettings, step: usize, scenario: &Scenario) -> Vec<KeyTemplate> {
+/// Returns the [gates](Nesting::gates) of a client between the steps with these indexes.
+pub(super) fn gates(client: &ClientSettings, [outer, inner]: [usize; 2], scenario: &Scenario) -> Vec<KeyTemplate> {
     let is_exclusive = |lock: usize| {
         client.steps[lock].slot().is_some_and(|slot| client.locks[usize::from(slot)].1 == Mode::Exclusive)
     };
-    let held = held_before(client, step).into_iter().filter(|(lock, _)| is_exclusive(*lock));
+    let held = held_before(client, inner).into_iter().filter(|(lock, _)| *lock < outer && is_exclusive(*lock));
     held.map(|(_, key)| scenario.key_of(key, client)).collect()
 }
 

@@ -1,6 +1,7 @@
 //! The edits to the lock keys of a system.
 
 use locklab_history::ClientStep;
+use locklab_history::time::Span;
 use locklab_history::wire::LockId;
 use locklab_scenario::{ClientSettings, KeyTemplate, LockSettings, Placeholder, Scenario};
 
@@ -42,12 +43,14 @@ pub(super) fn take_in_one_order(scenario: &mut Scenario) {
         scenario.clients.iter_mut().for_each(order_locks);
     }
     let old = scenario.clone();
-    for client in &mut scenario.clients {
+    for client in scenario.clients.iter_mut().filter(|client| waits(client)) {
         for index in 0..client.steps.len() {
             let ClientStep::Lock { slot, .. } = client.steps[index] else { continue };
             let inner = client.locks[usize::from(slot)].0;
             let mut held = held_before(client, index).into_iter();
-            let Some((outer, _)) = held.rfind(|(at, outer)| can_be_swapped([*outer, inner], *at, client, &old)) else {
+            let Some((outer, _)) =
+                held.rfind(|(at, outer)| can_be_swapped([*outer, inner], [*at, index], client, &old))
+            else {
                 continue;
             };
             scenario.lock.sorts_keys = true;
@@ -58,9 +61,15 @@ pub(super) fn take_in_one_order(scenario: &mut Scenario) {
     }
 }
 
+/// A client that gives up on a busy lock is never part of a deadlock.
+fn waits(client: &ClientSettings) -> bool {
+    client.wait != Some(Span::ZERO) || client.on_acquire_failure.is_retry()
+}
+
 fn has_lock_cycle(scenario: &Scenario) -> bool {
     let mut nestings = Vec::new();
-    for (written, sorted) in scenario.clients.iter().zip(&scenario.with_expanded_keys().clients) {
+    let expanded = scenario.with_expanded_keys();
+    for (written, sorted) in scenario.clients.iter().zip(&expanded.clients).filter(|(client, _)| waits(client)) {
         let client = &written.clone().with_steps(sorted.steps.iter().copied());
         for index in 0..client.steps.len() {
             let held = held_before(client, index);
@@ -70,7 +79,7 @@ fn has_lock_cycle(scenario: &Scenario) -> bool {
             nestings.extend(held.into_iter().map(|(at, outer)| Nesting {
                 outer: scenario.key_of(outer, client),
                 inner: scenario.key_of(inner, client),
-                gates: gates(client, at, scenario),
+                gates: gates(client, [at, index], scenario),
             }));
         }
     }
@@ -94,8 +103,9 @@ fn protects(key: &KeyTemplate, client: &ClientSettings, scenario: &Scenario) -> 
 }
 
 /// Returns whether another request can take two keys of a client in the opposite order. They must be the same but for
-/// the choice among the cells of one resource, and no key that the client holds before the step `first` is common to both.
-fn can_be_swapped(keys: [LockId; 2], first: usize, client: &ClientSettings, scenario: &Scenario) -> bool {
+/// the choice among the cells of one resource, and no key that the client holds around those `steps` is common to
+/// both.
+fn can_be_swapped(keys: [LockId; 2], steps: [usize; 2], client: &ClientSettings, scenario: &Scenario) -> bool {
     let [outer, inner] = keys.map(|key| scenario.key_of(key, client));
     let with_first_cells = |key: &KeyTemplate| {
         key.replace(|placeholder| {
@@ -109,5 +119,5 @@ fn can_be_swapped(keys: [LockId; 2], first: usize, client: &ClientSettings, scen
         |gate: &KeyTemplate| [&outer, &inner].iter().all(|key| is_named_after(gate, &shared(key), scenario));
     outer != inner
         && with_first_cells(&outer) == with_first_cells(&inner)
-        && !gates(client, first, scenario).iter().any(is_common)
+        && !gates(client, steps, scenario).iter().any(is_common)
 }

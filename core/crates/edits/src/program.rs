@@ -104,8 +104,14 @@ pub(super) fn share_lock(client: &mut ClientSettings, scenario: &Scenario) -> Op
                 .any(|cell| scenario.updates(client, cell) && scenario.updates(other, cell))
         })
         .min_by_key(|other| other.locks[0].0.0)?;
-    if first.locks.len() == 1 && client.locks.len() <= 1 {
-        client.locks.clone_from(&first.locks);
+    if let ([(key, mode)], ..=1) = (&first.locks[..], client.locks.len()) {
+        // `{cell}` and the name of that cell are one key already.
+        let is_same = |(own, own_mode): &(LockId, Mode)| {
+            own_mode == mode && scenario.key_of(*own, client) == scenario.key_of(*key, first)
+        };
+        if !client.locks.iter().any(is_same) {
+            client.locks.clone_from(&first.locks);
+        }
         enclose_in_lock(client, scenario);
     }
     Some(())

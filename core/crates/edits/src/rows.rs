@@ -58,7 +58,7 @@ fn nested_rows(client: &ClientSettings, scenario: &Scenario, has_lock: bool) -> 
             nested.extend(held.into_iter().map(|(at, outer)| Nesting {
                 outer,
                 inner,
-                gates: if has_lock { gates(client, at, scenario) } else { Vec::new() },
+                gates: if has_lock { gates(client, [at, index], scenario) } else { Vec::new() },
             }));
         }
     }
