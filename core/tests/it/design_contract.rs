@@ -174,3 +174,25 @@ fn a_report_names_the_deadlock_of_a_transfer_that_does_not_retry() {
     };
     assert!(names_deadlock("stop") && !names_deadlock("retry"));
 }
+
+#[test]
+fn the_order_of_locks_matters_after_the_outer_key_is_released_but_not_for_a_try_lock() {
+    let needs_order = |first: &str, wait: &str| {
+        let clients = format!("A.steps=[{first},'atomic'] ; B.steps=['lock g','lock q','lock p','atomic']");
+        let scenario = design("atomic", &[&format!("lock.keys=['g','p','q'] ; wait={wait}"), &clients]);
+        !system(&scenario).with([&DesignChange::LockOrder]).changes.is_empty()
+    };
+    assert!(needs_order("'lock g','lock p','unlock g','lock q'", "forever"));
+    assert!(!needs_order("'lock g','lock p','lock q'", "forever"));
+    assert!(!needs_order("'lock g','lock p','unlock g','lock q'", "0s"));
+}
+
+#[test]
+fn an_outdated_read_is_named_as_the_file_names_it() {
+    let steps = "read a, read b, 1s, atomic a";
+    let said = recommendation(&design(
+        steps,
+        &["lock.kind=none ; resource.kind=ledger ; cells=['a','b'] ; stored_in=postgresql"],
+    ));
+    assert!(said.summary.english().contains("updated a with an outdated value of b"), "{said:?}");
+}

@@ -49,6 +49,17 @@ impl Trial {
             Origin::Workload(id, _) => Some(id.pairing.rival),
         }
     }
+
+    /// Returns the name in `file` of a cell that one of the trial's clients uses. A rival has other cells in its place.
+    pub(super) fn cell_in_file(&self, file: &Scenario, client: &str, cell: &str) -> Option<String> {
+        let Origin::Workload(TestId { pairing, .. }, _) = self.origin else { return None };
+        let index = self.scenario.clients.iter().position(|it| *it.name == *client)?;
+        let role = if index == 0 { pairing.holder } else { pairing.rival_role() };
+        let (tested, cell) = (&self.scenario.clients[index], self.scenario.cell_named(cell)?);
+        let (_, original) =
+            tested.cells().zip(file.clients[usize::from(role.0)].cells()).find(|(it, _)| *it == cell)?;
+        Some(file.cell(original)?.0.to_string())
+    }
 }
 
 impl MeasuredSystem {

@@ -1,16 +1,16 @@
 //! Says what a review cannot judge: an [`OutdatedRead`], or the reads that could lead to one.
 
-use locklab_checker::{OutdatedRead, unchecked_inputs};
+use locklab_checker::{Action, OutdatedRead, unchecked_inputs};
 use locklab_i18n::{Text, tr};
 use locklab_simulator::Plan;
 
 use super::risk::fault_names;
 use super::wording::paragraph;
-use crate::{Condition, ReviewedSystem};
+use crate::{Condition, ConditionResult, ReviewedSystem};
 
 /// Describes the outdated read that keeps a design from passing, as a clause.
 pub(super) fn obstacle(entry: &ReviewedSystem) -> Option<Text> {
-    Some(clause(entry.unjudged()?.outdated_read()?, entry))
+    Some(clause(&in_names_of_file(entry.unjudged()?, entry)?, entry))
 }
 
 /// Says what was seen of a design's inputs, and under which faults. Returns `None` if it has none.
@@ -22,12 +22,27 @@ pub(super) fn describe(entry: &ReviewedSystem) -> Option<Text> {
             question = unchecked_inputs(&header)?
         ));
     };
-    let (read, faults) = (first.outdated_read()?, fault_names(&[first.condition], &entry.system));
+    let (read, faults) = (&in_names_of_file(first, entry)?, fault_names(&[first.condition], &entry.system));
     let event = match first.condition {
         Condition::NoFault => tr!("In a test without any fault, {clause}.", clause = clause(read, entry)),
         _ => tr!("In a test with {faults}, {clause}.", faults, clause = clause(read, entry)),
     };
     Some(paragraph([event, read.hint()]))
+}
+
+/// Returns a finding's outdated read with the cells that the reader's steps name in the file.
+fn in_names_of_file(finding: &ConditionResult, entry: &ReviewedSystem) -> Option<OutdatedRead> {
+    let (mut read, trial) = (finding.outdated_read()?.clone(), finding.unjudged_run.as_ref()?);
+    let target = match &mut read.action {
+        Action::Call => None,
+        Action::Fill(target) | Action::Update(target) => Some(target),
+    };
+    for cell in [&mut read.cell].into_iter().chain(target) {
+        if let Some(name) = trial.cell_in_file(&entry.system.scenario, &read.reader, cell) {
+            *cell = name;
+        }
+    }
+    Some(read)
 }
 
 /// A test can have clients that the file does not, whose names would mean nothing to its author.

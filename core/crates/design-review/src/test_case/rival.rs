@@ -67,6 +67,14 @@ impl Pairing {
         pairs.into_iter().flat_map(in_processes).collect()
     }
 
+    /// Returns the client of the file whose steps the rival has.
+    pub fn rival_role(self) -> ClientId {
+        match self.rival {
+            Rival::Peer(role) | Rival::Neighbor { role, .. } | Rival::Crossing { role, .. } => role,
+            Rival::Different | Rival::Repeat | Rival::Faster | Rival::Nobody => self.holder,
+        }
+    }
+
     /// Returns the scenario of the two requests, or `None` if the system cannot have such a rival.
     pub(super) fn scenario(self, system: &System, roles: &[Role]) -> Option<Scenario> {
         let role = |id: ClientId| roles.iter().find(|role| role.id == id);
