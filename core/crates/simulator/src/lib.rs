@@ -13,6 +13,7 @@ mod data;
 mod failover;
 mod fault;
 mod fingerprint;
+mod header;
 mod holders;
 mod ineffective;
 mod lock_spec;

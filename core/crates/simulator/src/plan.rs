@@ -6,9 +6,7 @@ use std::sync::Arc;
 use locklab_application::Worker;
 use locklab_history::time::{EPOCH, LocalClock, Span, Time, add_span};
 use locklab_history::wire::{ClientId, Command, NodeId};
-use locklab_history::{
-    CellId, ClientInfo, ClientStep, Environment, Header, Machine, NodeInfo, NodeRole, OperationId, VERSION,
-};
+use locklab_history::{CellId, ClientStep, Header, Machine};
 use locklab_i18n::{Text, tr};
 use locklab_locks::{
     AnyLockClient, Capability, HolderRule, Identity, LockClient, LockParameter, LockSpec, Params, ServerRequirement,
@@ -22,7 +20,7 @@ use locklab_servers::{database, redis};
 
 use super::DataPlan;
 use super::shards::{assign_shard, counts_replicas};
-use crate::data;
+use crate::header::header;
 
 /// The owner tokens reserved for each *incarnation* (start or restart) of a client. The second starts at 1001.
 const TOKENS_PER_INCARNATION: u32 = 1_000;
@@ -439,68 +437,6 @@ fn clock(scenario: &Scenario, machine: Machine) -> LocalClock {
         }
     }
     clock
-}
-
-fn header(
-    scenario: &Scenario,
-    spec: &LockSpec,
-    topology: &Topology,
-    names: &[Arc<str>],
-    params: &[Params],
-    clients: &[ClientPlan],
-) -> Header {
-    // Each shard is a master followed by its replicas. One node after the last shard stands for the Sentinels.
-    let role = |index: usize| match topology {
-        Topology::Replicated { replication, .. } if index == replication.shards * topology.shard_size() => {
-            NodeRole::Sentinel
-        }
-        Topology::Replicated { .. } if !index.is_multiple_of(topology.shard_size()) => NodeRole::Replica,
-        Topology::Independent { .. } => NodeRole::Independent,
-        _ => NodeRole::Master,
-    };
-    let ttl =
-        params.first().and_then(|params| spec.explicit_lease(params)).or(spec.has_lease.then_some(scenario.lock.ttl));
-    let requested = scenario.clients.iter().flat_map(|client| &client.steps).filter_map(|step| step.ttl());
-    let longest_ttl = requested.fold(scenario.lock.ttl, Span::max);
-    let default_liveness_timeout = Span(longest_ttl.0.saturating_mul(3));
-    Header {
-        version: VERSION,
-        scenario: scenario.name.to_string(),
-        title: scenario.title.clone(),
-        question: scenario.question.clone(),
-        lock: spec.name.to_string(),
-        definition: spec.source.to_string(),
-        ttl,
-        has_watchdog: params.iter().any(|params| spec.build(params, Identity::new("")).supports(Capability::Watchdog)),
-        guarantees: spec.guarantees,
-        liveness_timeout: scenario.liveness_timeout.unwrap_or(default_liveness_timeout),
-        clients: clients.iter().map(|client| client_info(scenario, client)).collect(),
-        nodes: names
-            .iter()
-            .enumerate()
-            .map(|(index, name)| NodeInfo { name: name.to_string(), role: role(index) })
-            .collect(),
-        locks: params.iter().map(|params| spec.lock_info(params)).collect(),
-        resources: scenario.resources.iter().map(|resource| data::resource_info(scenario, resource, spec)).collect(),
-        environment: Environment::Simulator,
-        live: None,
-        scripts: Vec::new(),
-        timing_margin: Span::ZERO,
-        epoch: None,
-        adapted_faults: None,
-    }
-}
-
-fn client_info(scenario: &Scenario, client: &ClientPlan) -> ClientInfo {
-    let series = &client.worker.requests.series;
-    ClientInfo {
-        name: client.worker.name.to_string(),
-        cell: (client.cell != CellId(0)).then_some(client.cell),
-        effects: client.worker.requests.effects(),
-        inputs: scenario.inputs(&client.worker.steps, client.cell),
-        standby_for: client.standby_for,
-        operation: matches!(series.first, OperationId::Named { .. }).then(|| series.name.to_string()),
-    }
 }
 
 fn client_plan(

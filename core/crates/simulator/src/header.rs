@@ -1,0 +1,74 @@
+//! Describes a planned run at the top of its history, for the checker and the reports.
+
+use std::sync::Arc;
+
+use locklab_history::time::Span;
+use locklab_history::{CellId, ClientInfo, Environment, Header, NodeInfo, NodeRole, OperationId, VERSION};
+use locklab_locks::{Capability, Identity, LockClient, LockSpec, Params};
+use locklab_scenario::{Scenario, Topology};
+
+use crate::data;
+use crate::plan::ClientPlan;
+
+/// Returns the header of a run. `names` are those of its servers.
+pub(super) fn header(
+    scenario: &Scenario,
+    spec: &LockSpec,
+    topology: &Topology,
+    names: &[Arc<str>],
+    params: &[Params],
+    clients: &[ClientPlan],
+) -> Header {
+    // Each shard is a master followed by its replicas. One node after the last shard stands for the Sentinels.
+    let role = |index: usize| match topology {
+        Topology::Replicated { replication, .. } if index == replication.shards * topology.shard_size() => {
+            NodeRole::Sentinel
+        }
+        Topology::Replicated { .. } if !index.is_multiple_of(topology.shard_size()) => NodeRole::Replica,
+        Topology::Independent { .. } => NodeRole::Independent,
+        _ => NodeRole::Master,
+    };
+    let ttl =
+        params.first().and_then(|params| spec.explicit_lease(params)).or(spec.has_lease.then_some(scenario.lock.ttl));
+    let requested = scenario.clients.iter().flat_map(|client| &client.steps).filter_map(|step| step.ttl());
+    let longest_ttl = requested.fold(scenario.lock.ttl, Span::max);
+    let default_liveness_timeout = Span(longest_ttl.0.saturating_mul(3));
+    Header {
+        version: VERSION,
+        scenario: scenario.name.to_string(),
+        title: scenario.title.clone(),
+        question: scenario.question.clone(),
+        lock: spec.name.to_string(),
+        definition: spec.source.to_string(),
+        ttl,
+        has_watchdog: params.iter().any(|params| spec.build(params, Identity::new("")).supports(Capability::Watchdog)),
+        guarantees: spec.guarantees,
+        liveness_timeout: scenario.liveness_timeout.unwrap_or(default_liveness_timeout),
+        clients: clients.iter().map(|client| client_info(scenario, client)).collect(),
+        nodes: names
+            .iter()
+            .enumerate()
+            .map(|(index, name)| NodeInfo { name: name.to_string(), role: role(index) })
+            .collect(),
+        locks: params.iter().map(|params| spec.lock_info(params)).collect(),
+        resources: scenario.resources.iter().map(|resource| data::resource_info(scenario, resource, spec)).collect(),
+        environment: Environment::Simulator,
+        live: None,
+        scripts: Vec::new(),
+        timing_margin: Span::ZERO,
+        epoch: None,
+        adapted_faults: None,
+    }
+}
+
+fn client_info(scenario: &Scenario, client: &ClientPlan) -> ClientInfo {
+    let series = &client.worker.requests.series;
+    ClientInfo {
+        name: client.worker.name.to_string(),
+        cell: (client.cell != CellId(0)).then_some(client.cell),
+        effects: client.worker.requests.effects(),
+        inputs: scenario.inputs(&client.worker.steps, client.cell),
+        standby_for: client.standby_for,
+        operation: matches!(series.first, OperationId::Named { .. }).then(|| series.name.to_string()),
+    }
+}
