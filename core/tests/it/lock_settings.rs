@@ -222,3 +222,34 @@ fn a_lock_is_found_by_its_real_name_and_an_unknown_library_gets_stand_ins() {
         assert!(["`locklab list locks`", "`token-lua`", "`watchdog`"].iter().all(|it| errors.contains(it)), "{errors}");
     }
 }
+
+#[test]
+fn a_lock_that_fails_inside_a_transaction_ends_it() {
+    let run = |select: &str, reaction: &str| {
+        let text = format!(
+            r#"title = 't'
+            servers.service = 'database'
+            resource = {{ cells = ['x', 'y'], kind = 'ledger', stored_in = 'postgresql' }}
+            lock = {{ kind = 'mine', wait = '0s', definition = """
+            acquire:
+              BEGIN
+              SELECT name FROM locks WHERE name = '{{key}}' FOR UPDATE {select}: release then refused, *: done
+            release:
+              COMMIT""" }}
+            [[client]]
+            name = 'A'
+            steps = ['begin', 'lock', 'atomic x', '3s', 'commit']
+            [[client]]
+            name = 'B'
+            steps = ['begin', 'atomic y', 'lock', 'atomic x', 'commit']
+            starts = '100ms'
+            on_acquire_failure = '{reaction}'"#
+        );
+        report(&text, None)
+    };
+    for select in ["NOWAIT -> error", "SKIP LOCKED -> nil"] {
+        assert!(!run(select, "stop").contains("08003"), "{select}");
+    }
+    let retried = run("NOWAIT -> error", "retry");
+    assert!(!retried.contains("Half done"), "{retried}");
+}

@@ -77,9 +77,13 @@ impl<L: LockClient> Worker<L> {
                 Reaction::Stop | Reaction::Retry | Reaction::Restart => Standing::Outside,
             };
         }
-        // The client goes on in the transaction that the lock has begun, or else rolls it back.
-        if is_busy && self.plan.refusal_keeps_transaction {
-            self.attempt.transaction.get_or_insert(self.step_index);
+        if self.plan.transaction_holds_lock {
+            if is_busy {
+                self.follow_refusal();
+            } else if reaction.is_retry() && self.attempt.transaction.is_some() {
+                // The error has aborted the transaction, so it is not enough to repeat this step.
+                return self.abandon_transaction(Abort::Restart);
+            }
         }
         // A busy try-lock is an answer, unless an earlier delivery may have left work undone.
         let is_final = is_busy && self.plan.wait == Some(Span::ZERO) && self.progress.delivery == 1;

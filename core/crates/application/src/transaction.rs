@@ -60,7 +60,7 @@ impl<L: LockClient> Worker<L> {
     }
 
     /// Gives up a transaction that has failed. A restart repeats every effect since `begin`, and none before it.
-    fn abandon_transaction(&mut self, reason: Abort) {
+    pub(super) fn abandon_transaction(&mut self, reason: Abort) {
         if let Some(begin) = self.attempt.transaction {
             self.forget_transaction(begin);
         }
@@ -74,6 +74,15 @@ impl<L: LockClient> Worker<L> {
             let mut earlier = self.plan.steps[..self.step_index].iter();
             let lock_step = earlier.rposition(|step| matches!(step, ClientStep::Lock { .. }));
             self.attempt.transaction = self.attempt.transaction.or(lock_step);
+        }
+    }
+
+    /// Notes that the lock was busy. Either its transaction is still open, or its release has committed it.
+    pub(super) fn follow_refusal(&mut self) {
+        if self.plan.refusal_keeps_transaction {
+            self.attempt.transaction.get_or_insert(self.step_index);
+        } else {
+            self.on_committed();
         }
     }
 

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use locklab_history::Machine;
 use locklab_history::wire::{ClientId, Command, Reply};
+use locklab_history::{Access, Machine};
 use locklab_resource::{Answer, Procedure};
 use locklab_servers::database::Engine;
 use locklab_servers::database::sql::SqlStatement;
@@ -37,8 +37,8 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Executes a request until it is answered or blocked.
     pub(super) fn start_procedure(&mut self, host: Machine, request: &DataRequest) -> Result<DataResult, B::Error> {
         let is_in_transaction = self.data.versions.is_in_transaction(request.client);
-        // The transaction has ended with its session, and must not go on in a new one.
-        if request.body.in_transaction && !is_in_transaction {
+        // The transaction has ended with its session, and must not go on in a new one. A rollback is always allowed.
+        if request.body.in_transaction && !is_in_transaction && request.body.access != Access::Rollback {
             let error = "08003 connection does not exist";
             let executed =
                 Executed { response: ServerResponse::Reply(Reply::Error(error.into())), ..Executed::default() };
