@@ -196,3 +196,13 @@ fn an_outdated_read_is_named_as_the_file_names_it() {
     ));
     assert!(said.summary.english().contains("updated a with an outdated value of b"), "{said:?}");
 }
+
+#[test]
+fn a_rival_that_gives_up_does_not_deadlock_by_coming_again() {
+    let clients = "A.steps=['lock p','100ms','lock q','atomic','unlock q','unlock p'] ; \
+        B.steps=['lock q','100ms','lock p','atomic','unlock p','unlock q']";
+    for (wait, is_harmed) in [("0s", false), ("1s", false), ("forever", true)] {
+        let lock = format!("lock.kind=watchdog ; lock.keys=['p','q'] ; resource.kind=ledger ; A.wait={wait}");
+        assert_eq!(is_harmed_without_fault(&design("atomic", &[&lock, clients])), is_harmed, "{wait}");
+    }
+}

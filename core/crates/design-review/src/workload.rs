@@ -13,7 +13,7 @@ use locklab_compare::sweep::{
 };
 use locklab_compare::{Cell, FailureMode, Timing};
 use locklab_edits::role::ASSUMED_LATENCY;
-use locklab_edits::{System, effect_steps, is_unlock, work_time};
+use locklab_edits::{System, effect_steps, has_lock_cycle, is_unlock, work_time};
 use locklab_history::time::{Span, Time};
 use locklab_history::{Access, CellId, ClientStep, EventKind, History, ResourceKind};
 use locklab_i18n::Text;
@@ -111,7 +111,7 @@ impl Workload {
             is_mirrored,
             third,
             timing: Timing::custom(ttl, work_time(holder)),
-            is_persistent: true,
+            is_persistent: !gives_up_to_avoid_deadlock(&scenario),
             missed_job: missed_job(system, id.pairing.rival, job),
             next_run: periods.chain(kept_key).min(),
             holder_update: holder_update.map_or(work_time(holder), |(time, _)| *time),
@@ -121,7 +121,7 @@ impl Workload {
             scenario,
         };
         // Some operations happen only once because the rival gives up.
-        if is_repeat && workload.rival().is_some_and(|rival| rival.wait.is_some()) {
+        if workload.is_persistent && is_repeat && workload.rival().is_some_and(|rival| rival.wait.is_some()) {
             let simplest = workload.staged(&system.lock, Staging::Runs(None, workload.soon()));
             workload.is_persistent =
                 workload.run(&simplest, &system.lock).is_ok_and(|run| run.harms.is_empty() && !run.rejected);
@@ -281,10 +281,8 @@ impl Workload {
             let starts = start + self.late_stagger();
             scenario.clients.extend(self.third.clone().map(|third| ClientSettings { starts, ..third }));
         }
-        for rival in scenario.clients.iter_mut().skip(usize::from(HEALTHY_CLIENT.0)) {
-            if self.is_persistent && rival.on_acquire_failure == Reaction::Stop {
-                rival.on_acquire_failure = Reaction::Retry;
-            }
+        if self.is_persistent {
+            make_rivals_persistent(&mut scenario);
         }
         if let (Topology::Independent { nodes }, Span::ZERO) = (scenario.topology_for(lock), stagger) {
             split_vote(&mut scenario, nodes);
@@ -298,6 +296,21 @@ impl Workload {
         scenario.time_limit = Some(Time::START + self.time_limit());
         scenario
     }
+}
+
+fn make_rivals_persistent(scenario: &mut Scenario) {
+    for rival in scenario.clients.iter_mut().skip(usize::from(HEALTHY_CLIENT.0)) {
+        if rival.on_acquire_failure == Reaction::Stop {
+            rival.on_acquire_failure = Reaction::Retry;
+        }
+    }
+}
+
+/// A persistent rival keeps its outer locks while it tries again. A later request would not, so it could not deadlock.
+fn gives_up_to_avoid_deadlock(scenario: &Scenario) -> bool {
+    let mut persistent = scenario.clone();
+    make_rivals_persistent(&mut persistent);
+    scenario.clients[1..].iter().any(|rival| rival.wait.is_some()) && has_lock_cycle(&persistent)
 }
 
 impl CustomWorkload for Workload {

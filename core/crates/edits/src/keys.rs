@@ -66,7 +66,8 @@ fn waits(client: &ClientSettings) -> bool {
     client.wait != Some(Span::ZERO) || client.on_acquire_failure.is_retry()
 }
 
-fn has_lock_cycle(scenario: &Scenario) -> bool {
+/// Returns whether the clients that wait for locks can each hold a key that the next one wants.
+pub fn has_lock_cycle(scenario: &Scenario) -> bool {
     let mut nestings = Vec::new();
     let expanded = scenario.with_expanded_keys();
     for (written, sorted) in scenario.clients.iter().zip(&expanded.clients).filter(|(client, _)| waits(client)) {

@@ -11,6 +11,7 @@ mod deadlock;
 pub mod fix;
 
 mod keys;
+pub use keys::has_lock_cycle;
 
 mod lease;
 pub use lease::LeaseUse;
