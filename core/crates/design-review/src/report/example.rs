@@ -11,6 +11,7 @@ use locklab_i18n::{Text, tr};
 use locklab_scenario::FaultKind;
 use locklab_view::Scene;
 
+use super::risk::harm_phrase;
 use super::rounding::with_round_faults;
 use super::sharing::shared_cells;
 use super::wording::{data_name, paragraph};
@@ -71,7 +72,7 @@ impl Contrast {
         let [work_note, after_work_note] =
             [current, best].map(|design| trial.rival().and(design.runnable()?.work_limit).map(shortened_work));
         let notes = work_note.into_iter().chain(before.unchecked_tokens_note());
-        let story = paragraph([story(&current.system, trial, &before)].into_iter().chain(notes));
+        let story = paragraph([story(&current.system, harm, trial, &before)].into_iter().chain(notes));
         Some(Contrast { story, before, after, after_work_note, condition, harm, faults })
     }
 
@@ -125,8 +126,12 @@ fn shortened_work(limit: Span) -> Text {
     tr!("This test cuts longer work to {limit}, which is several leases.", limit)
 }
 
-fn story(system: &System, trial: &Trial, run: &CheckedRun) -> Text {
-    let (result, why, faults) = (run.what_happened(), run.why(), &trial.scenario.faults);
+fn story(system: &System, harm: Harm, trial: &Trial, run: &CheckedRun) -> Text {
+    let (mut result, why, faults) = (run.what_happened(), run.why(), &trial.scenario.faults);
+    // The review's judgement can find a harm that the run's own headline does not report.
+    if result.english().is_empty() {
+        result = tr!("this design can {harm}", harm = harm_phrase(harm, system));
+    }
     let mut circumstances = differences_from_file(system, trial);
     if why.english().is_empty() {
         circumstances.extend(faults.iter().map(|fault| locklab_api::fault_clause(&fault.kind, &run.history.header)));
