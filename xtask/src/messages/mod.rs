@@ -45,11 +45,11 @@ pub fn update() -> anyhow::Result<()> {
     for (path, sources) in sources_by_catalog(&tree)? {
         let (Some(text), Some(old)) = (tree.text(&path), catalogs.get(path.as_str())) else { continue };
         let mut new = Catalog::new(old.metadata.clone());
-        for (file, source) in &sources {
+        for (_, source) in &sources {
             for call in &source.calls {
                 if find(&new, &call.key).is_none() {
                     let known = [old].into_iter().chain(catalogs.values()).find_map(|catalog| find(catalog, &call.key));
-                    new.append_or_update(entry(&call.key, file, known));
+                    new.append_or_update(entry(&call.key, known));
                 }
             }
         }
@@ -117,8 +117,9 @@ fn translation(message: &dyn MessageView) -> Option<&str> {
     message.msgstr().ok().or_else(plural).filter(|text| !text.is_empty())
 }
 
-/// Builds the entry for a message that `file` uses, keeping what the translator wrote in the `old` one.
-fn entry(key: &Key, file: &str, old: Option<&dyn MessageView>) -> Message {
+/// Builds the entry for a message, keeping what the translator wrote in the `old` one. It names no source file, because
+/// the page would download those paths with the catalog.
+fn entry(key: &Key, old: Option<&dyn MessageView>) -> Message {
     let chinese = old.and_then(translation).unwrap_or_default().to_owned();
     let mut builder = if key.plural.is_some() { Message::build_plural() } else { Message::build_singular() };
     match &key.plural {
@@ -128,6 +129,5 @@ fn entry(key: &Key, file: &str, old: Option<&dyn MessageView>) -> Message {
     if let Some(old) = old {
         builder.with_translator_comments(old.translator_comments().to_owned()).with_flags(old.flags().clone());
     }
-    builder.with_msgctxt(key.context.clone().unwrap_or_default()).with_msgid(key.english.clone());
-    builder.with_source(file.to_owned()).done()
+    builder.with_msgctxt(key.context.clone().unwrap_or_default()).with_msgid(key.english.clone()).done()
 }
