@@ -45,7 +45,7 @@ pub(super) enum Load<'a> {
 
 /// Clients and servers that take the place of the standard workload. The first client suffers the faults, and the
 /// second competes with it.
-pub trait CustomWorkload: std::fmt::Debug {
+pub trait CustomWorkload {
     /// Returns the TTL and the work time to which the faults are scaled.
     fn timing(&self) -> Timing;
 
@@ -63,6 +63,13 @@ pub trait CustomWorkload: std::fmt::Debug {
 
     /// Applies the workload's own rules to the outcome of a run.
     fn judge(&self, outcome: RunOutcome, history: &History) -> RunOutcome;
+}
+
+/// As a supertrait, `Debug` would link the formatting of a whole scenario into the page, which never calls it.
+impl std::fmt::Debug for dyn CustomWorkload + '_ {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("CustomWorkload").finish_non_exhaustive()
+    }
 }
 
 /// One choice of the times in a workload. A cell is run with several.
