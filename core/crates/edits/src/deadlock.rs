@@ -13,7 +13,8 @@ pub(super) struct Nesting<T> {
     pub gates: Vec<KeyTemplate>,
 }
 
-/// Returns the nestings that are on a cycle of waits, or lead to one. `cells` says which data a key or a row stands for.
+/// Returns the nestings that are on a cycle of waits, or lead to one. `cells` says which data a key or a row stands
+/// for.
 ///
 /// A request never waits for another that is behind the same gate. But the gate must be one that they share whenever
 /// they share that data: `user:{wallet}` does not order two users who meet at a stock.

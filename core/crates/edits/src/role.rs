@@ -34,8 +34,8 @@ pub struct Role {
     second_name: Option<Arc<str>>,
 }
 
-/// Groups the clients that update, lock, or act on what they read. Clients that differ only in their times and amounts share a role,
-/// and the slowest represents it. The slowest role comes first.
+/// Groups the clients that update, lock, or act on what they read. Clients that differ only in their times and amounts
+/// share a role, and the slowest represents it. The slowest role comes first.
 pub fn roles(system: &System) -> Vec<Role> {
     let mut roles: Vec<Role> = Vec::new();
     for (id, client) in (0..).map(ClientId).zip(&system.scenario.clients) {

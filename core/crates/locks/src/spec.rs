@@ -428,8 +428,8 @@ impl LockSpec {
         matches!(&self.implementation, Implementation::Interpreted(definition) if definition.is_transaction_scoped())
     }
 
-    /// Returns whether a [transaction-scoped](Self::is_transaction_scoped) lock that is busy leaves its transaction open,
-    /// because it gives up without a release.
+    /// Returns whether a [transaction-scoped](Self::is_transaction_scoped) lock that is busy leaves its transaction
+    /// open, because it gives up without a release.
     pub fn refuses_in_transaction(&self) -> bool {
         let Implementation::Interpreted(definition) = &self.implementation else { return false };
         let mut cases =

@@ -35,8 +35,8 @@ impl Scenario {
         Cow::Owned(expanded)
     }
 
-    /// Returns each key that the servers see, in the order of [`LockSettings::keys`](crate::LockSettings::keys) and then
-    /// of the clients. A key that nobody takes is listed as the first client would take it.
+    /// Returns each key that the servers see, in the order of [`LockSettings::keys`](crate::LockSettings::keys) and
+    /// then of the clients. A key that nobody takes is listed as the first client would take it.
     pub fn expanded_keys(&self) -> Vec<Arc<str>> {
         let mut keys: Vec<Arc<str>> = Vec::new();
         for (id, template) in (0..=u8::MAX).map(LockId).zip(&self.lock.keys) {

@@ -19,8 +19,8 @@
 //!   has two requests for it. A job's record and its operation go together.
 //! - **A key means what its placeholders say.** A request with other cells takes the keys of those cells.
 //!
-//! Two requests may share any one or two cells and no other, in any of the roles that the cells of its resource have. The one
-//! exception is stated with `belongs_to`. Nothing is concluded from names, kinds or equal numbers.
+//! Two requests may share any one or two cells and no other, in any of the roles that the cells of its resource have.
+//! The one exception is stated with `belongs_to`. Nothing is concluded from names, kinds or equal numbers.
 
 mod rival;
 pub(crate) use rival::{Pairing, Rival, has_one_operation};

@@ -146,7 +146,8 @@ fn neighbors(file: &Scenario, holder: &Role, role: &Role) -> Vec<Rival> {
     shared.into_iter().map(|shared| Rival::Neighbor { role: role.id, shared }).collect()
 }
 
-/// Returns the ways in which a request of `role` can share two cells. The holder's own steps cross only if those are swapped.
+/// Returns the ways in which a request of `role` can share two cells. The holder's own steps cross only if those are
+/// swapped.
 fn crossings(file: &Scenario, holder: &Role, role: &Role) -> Vec<Rival> {
     let shared = SharedCell::all(file, &holder.client, &role.client);
     let pairs = shared.iter().flat_map(|one| shared.iter().map(|other| [*one, *other]));

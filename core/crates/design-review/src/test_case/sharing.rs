@@ -1,4 +1,5 @@
-//! Decides which cells a different operation shares with the holder, and gives it cells and keys of its own for the rest.
+//! Decides which cells a different operation shares with the holder, and gives it cells and keys of its own for the
+//! rest.
 
 use std::sync::Arc;
 

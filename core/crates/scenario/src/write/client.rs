@@ -74,8 +74,8 @@ pub fn format_steps(client: &ClientSettings, scenario: &Scenario) -> String {
     step_names(client, scenario).to_toml().to_string()
 }
 
-/// Returns each step of one of the scenario's clients as a file has it, as in `lock orders shared`. The key appears only
-/// if the scenario lists `keys`, and the mode only if it is not the client's.
+/// Returns each step of one of the scenario's clients as a file has it, as in `lock orders shared`. The key appears
+/// only if the scenario lists `keys`, and the mode only if it is not the client's.
 pub fn step_names(client: &ClientSettings, scenario: &Scenario) -> Vec<String> {
     let names_keys = scenario.lock.keys.len() > 1;
     let format = |step: &ClientStep| {
