@@ -3,12 +3,11 @@
 use std::sync::Arc;
 
 use locklab_history::time::Span;
-use locklab_history::{CellId, ClientInfo, Environment, Header, NodeInfo, NodeRole, OperationId, VERSION};
+use locklab_history::{ClientInfo, Environment, Header, NodeInfo, NodeRole, VERSION};
 use locklab_locks::{Capability, Identity, LockClient, LockSpec, Params};
 use locklab_scenario::{Scenario, Topology};
 
 use crate::data;
-use crate::plan::ClientPlan;
 
 /// Returns the header of a run. `names` are those of its servers.
 pub(super) fn header(
@@ -17,7 +16,7 @@ pub(super) fn header(
     topology: &Topology,
     names: &[Arc<str>],
     params: &[Params],
-    clients: &[ClientPlan],
+    clients: Vec<ClientInfo>,
 ) -> Header {
     // Each shard is a master followed by its replicas. One node after the last shard stands for the Sentinels.
     let role = |index: usize| match topology {
@@ -44,7 +43,7 @@ pub(super) fn header(
         has_watchdog: params.iter().any(|params| spec.build(params, Identity::new("")).supports(Capability::Watchdog)),
         guarantees: spec.guarantees,
         liveness_timeout: scenario.liveness_timeout.unwrap_or(default_liveness_timeout),
-        clients: clients.iter().map(|client| client_info(scenario, client)).collect(),
+        clients,
         nodes: names
             .iter()
             .enumerate()
@@ -58,17 +57,5 @@ pub(super) fn header(
         timing_margin: Span::ZERO,
         epoch: None,
         adapted_faults: None,
-    }
-}
-
-fn client_info(scenario: &Scenario, client: &ClientPlan) -> ClientInfo {
-    let series = &client.worker.requests.series;
-    ClientInfo {
-        name: client.worker.name.to_string(),
-        cell: (client.cell != CellId(0)).then_some(client.cell),
-        effects: client.worker.requests.effects(),
-        inputs: scenario.inputs(&client.worker.steps, client.cell),
-        standby_for: client.standby_for,
-        operation: matches!(series.first, OperationId::Named { .. }).then(|| series.name.to_string()),
     }
 }

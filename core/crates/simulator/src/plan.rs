@@ -6,7 +6,7 @@ use std::sync::Arc;
 use locklab_application::Worker;
 use locklab_history::time::{EPOCH, LocalClock, Span, Time, add_span};
 use locklab_history::wire::{ClientId, Command, NodeId};
-use locklab_history::{CellId, ClientStep, Header, Machine};
+use locklab_history::{CellId, ClientInfo, ClientStep, Header, Machine, OperationId};
 use locklab_i18n::{Text, tr};
 use locklab_locks::{
     AnyLockClient, Capability, HolderRule, Identity, LockClient, LockParameter, LockSpec, Params, ServerRequirement,
@@ -219,7 +219,8 @@ impl Plan {
             Memory::Full => redis::MemoryUsage::Full,
         };
         let replication = topology.replication();
-        let header = header(scenario, spec, &topology, &names, &params, &clients);
+        let infos = clients.iter().map(|client| client_info(scenario, client)).collect();
+        let header = header(scenario, spec, &topology, &names, &params, infos);
         let uses_absolute_time = header.resources.iter().any(|resource| resource.guard.uses_clock())
             || clients.iter().flat_map(|client| client.initial_worker.locks()).any(AnyLockClient::uses_absolute_time);
         let plan = Plan {
@@ -535,4 +536,16 @@ fn worker(
     });
     let locks = locks.collect();
     Worker::new(plan, locks, holds)
+}
+
+fn client_info(scenario: &Scenario, client: &ClientPlan) -> ClientInfo {
+    let series = &client.worker.requests.series;
+    ClientInfo {
+        name: client.worker.name.to_string(),
+        cell: (client.cell != CellId(0)).then_some(client.cell),
+        effects: client.worker.requests.effects(),
+        inputs: scenario.inputs(&client.worker.steps, client.cell),
+        standby_for: client.standby_for,
+        operation: matches!(series.first, OperationId::Named { .. }).then(|| series.name.to_string()),
+    }
 }
