@@ -193,8 +193,8 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
         && client.keys_in(keys).any(|key| key.has(&Placeholder::OwnCell))
     {
         match rules::key::own_cell(&client, context.resources) {
-            Ok(cell) => client.cell = cell,
-            Err(problem) => _ = fields.report([problem], diagnostics),
+            Some(cell) => client.cell = cell,
+            None => _ = fields.report([rules::key::no_own_cell(&client, context.resources)], diagnostics),
         }
     }
     fields.report(rules::key::same_in_each_run(&client, keys), diagnostics);

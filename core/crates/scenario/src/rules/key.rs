@@ -58,19 +58,20 @@ pub(crate) fn distinct_meanings(scenario: &Scenario) -> Option<Problem> {
 }
 
 /// Returns the cell that `{cell}` means for a client that does not state its `cell`: the only one that it uses.
-pub(crate) fn own_cell(client: &ClientSettings, resources: &[ResourceSettings]) -> Result<CellId, Problem> {
-    let used = Vec::from_iter(BTreeSet::from_iter(client.cells()));
-    let name = |cell: CellId| cells(resources).nth(cell.0.into()).map_or("", |(name, _)| name);
-    match used[..] {
-        [only] => Ok(only),
-        [] if resources.len() == 1 => Ok(client.cell),
-        _ => Err(Problem::new(tr!("the lock key has `{{cell}}`, but this client has no single cell of its own")).hint(
-            tr!(
-                "name a cell in the key, as in `{{{name}}}`, or give the client `cell = \"{name}\"`",
-                name = name(used.first().copied().unwrap_or_default())
-            ),
-        )),
+pub(crate) fn own_cell(client: &ClientSettings, resources: &[ResourceSettings]) -> Option<CellId> {
+    match Vec::from_iter(BTreeSet::from_iter(client.cells()))[..] {
+        [only] => Some(only),
+        [] if resources.len() == 1 => Some(client.cell),
+        _ => None,
     }
+}
+
+/// Reports a client that needs an [`own_cell`] and has none.
+pub(crate) fn no_own_cell(client: &ClientSettings, resources: &[ResourceSettings]) -> Problem {
+    let first = client.cells().min().unwrap_or_default();
+    let name = cells(resources).nth(first.0.into()).map_or("", |(name, _)| name);
+    Problem::new(tr!("the lock key has `{{cell}}`, but this client has no single cell of its own"))
+        .hint(tr!("name a cell in the key, as in `{{{name}}}`, or give the client `cell = \"{name}\"`", name))
 }
 
 /// Checks that a client's `keys` stay the same for all of its runs.
