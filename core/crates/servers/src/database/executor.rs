@@ -48,8 +48,8 @@ impl<'a> Executor<'a> {
         }
         let args: Vec<_> = command.args().iter().map(|arg| String::from_utf8_lossy(arg)).collect();
         let session = self.session_for(peer);
-        let started = match SqlStatement::parse(&args.join(" ")) {
-            Ok(statement) => self.start(session, Arc::new(statement)),
+        let started = match SqlStatement::parse_shared(&args.join(" ")) {
+            Ok(statement) => self.start(session, statement),
             Err(error) => Err(error),
         };
         let reply = self.finish_statement(session, started);

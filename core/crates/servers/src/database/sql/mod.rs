@@ -23,6 +23,7 @@
 //! - `k` is an integer or `hashtext('text')`.
 
 mod lexer;
+mod memo;
 mod parse;
 mod statement;
 
