@@ -481,6 +481,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         kind: DisconnectKind,
     ) -> Result<(), B::Error> {
         self.node(node).blocked.retain(|blocked| blocked.client != client);
+        self.mark_step_global();
         self.forget_session(Machine::Node(node), client);
         let executed = self.with_backend(node, |backend, at| match kind {
             DisconnectKind::Closed | DisconnectKind::Reset => backend.disconnect(at, client),

@@ -97,23 +97,32 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Returns whether a disconnect of `client` could release session locks or a position in a wait queue.
     fn disconnect_affects_others(&self, client: ClientId) -> bool {
         let waits = |node: &NodeState| node.blocked.iter().any(|blocked| blocked.client == client);
-        self.plan.topology == Topology::Database || self.plan.data.has_sessions() || self.nodes.iter().any(waits)
+        self.has_database_sessions() || self.nodes.iter().any(waits)
+    }
+
+    fn has_database_sessions(&self) -> bool {
+        self.plan.topology == Topology::Database || self.plan.data.has_sessions()
+    }
+
+    /// Returns whether the next step could unblock a statement, or end a transaction by a crash in one of its branches.
+    /// A step that does close a connection [marks itself](World::mark_step_global).
+    fn may_affect_other_sessions(&self) -> bool {
+        self.has_database_sessions()
+            && (!self.data.blocked.is_empty()
+                || self.nodes.iter().any(|node| !node.blocked.is_empty())
+                || self.remaining_budget().is_some_and(|budget| budget.count(FaultClass::Crash) > 0))
     }
 
     /// Starts tracking the step that dispatches `item`, or returns `None` if it may conflict with any other.
     ///
     /// `is_race` is set if several machines have, or have had, events at this instant.
     pub(super) fn begin_step(&mut self, item: &Pending, is_race: bool) -> Option<StepStart> {
-        let adversary = self.adversary.as_mut()?;
         // The step cannot be classified without events, which a disabled sink suppresses. Nor is it independent if
-        // threads share their state, or if closing a database connection ends a transaction.
-        if !S::ENABLED
-            || self.plan.has_threads()
-            || self.plan.topology == Topology::Database
-            || self.plan.data.has_sessions()
-        {
+        // threads share their state.
+        if !S::ENABLED || self.plan.has_threads() || self.may_affect_other_sessions() {
             return None;
         }
+        let adversary = self.adversary.as_mut()?;
         adversary.footprint = Footprint::new(item);
         let (budget, node) = (adversary.budget, adversary.footprint.node);
         let affects_delivery = is_race && self.may_affect_delivery(budget);

@@ -74,7 +74,10 @@ impl<B: Backend, S: Sink> World<B, S> {
         if self.plan.data.database == Some(server) {
             // Only MySQL takes snapshots, so no other statement is worth parsing.
             let is_plain_read = self.plan.data.engine == Engine::Mysql
-                && matches!(SqlStatement::parse(&command.to_string()), Ok(SqlStatement::Select { locking: None, .. }));
+                && matches!(
+                    SqlStatement::parse_shared(&command.to_string()).as_deref(),
+                    Ok(SqlStatement::Select { locking: None, .. })
+                );
             self.data.versions_mut().on_statement(server, client, is_plain_read, reply);
         }
     }
@@ -104,6 +107,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         if !self.plan.data.has_sessions() {
             return Ok(());
         }
+        self.mark_step_global();
         self.forget_session(Machine::Resource, client);
         self.drive_database(DatabaseAction::Disconnect(client))
     }
