@@ -151,16 +151,13 @@ impl FaultBudget {
 
     /// Iterates over every other budget whose count for each class lies between this budget's and `max`'s.
     pub fn supersets(self, max: FaultBudget) -> impl Iterator<Item = FaultBudget> {
-        // Count in a mixed radix, with one digit for each class. Combination 0 is this budget itself.
-        let radix = move |class: usize| usize::from(max.0[class].saturating_sub(self.0[class])) + 1;
-        let count: usize = (0..self.0.len()).map(radix).product();
-        (1..count).map(move |combination| {
-            let (mut superset, mut rest) = (self, combination);
-            for class in 0..superset.0.len() {
-                superset.0[class] += (rest % radix(class)) as u8;
-                rest /= radix(class);
-            }
-            superset
+        // Count like an odometer, with one digit for each class.
+        let mut superset = self;
+        std::iter::from_fn(move || {
+            let class = superset.0.iter().zip(&max.0).position(|(count, max)| count < max)?;
+            superset.0[class] += 1;
+            superset.0[..class].copy_from_slice(&self.0[..class]);
+            Some(superset)
         })
     }
 
