@@ -59,6 +59,11 @@ impl Executor {
         Executor { time_limit: limit.map_or(Duration::MAX, |limit| Duration::from_micros(limit.micros())), ..self }
     }
 
+    /// Returns the number of threads that execute tasks.
+    pub fn threads(&self) -> usize {
+        self.pool.current_num_threads()
+    }
+
     /// Limits the bytes that all tasks of a job use together.
     pub fn with_memory_limit(self, memory_limit: usize) -> Executor {
         Executor { memory_limit, ..self }

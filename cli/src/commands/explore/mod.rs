@@ -85,7 +85,7 @@ fn requests(selection: &Selection, args: &ExploreArgs, language: Language) -> Re
 }
 
 fn search(request: &ExploreRequest, shard: Shard, executor: &Executor) -> Result<ExploreJob, CliError> {
-    let mut job = ExploreJob::new(request)?.with_shard(shard);
+    let mut job = ExploreJob::new(request)?.with_shard(shard).with_threads(executor.threads());
     executor.run(&mut job, &tr!("states"));
     Ok(job)
 }

@@ -43,9 +43,10 @@ impl<S: Sink> World<Model, S> {
         self.plan.uses_absolute_time || self.backend.used_absolute_time
     }
 
-    /// Hashes all state that determines the world's future behavior.
+    /// Hashes all state that determines the world's future behavior, and what its choices cost a search.
     pub fn hash_state<H: Hasher>(&self, hasher: &mut H) {
         self.hash_state_without_budget(hasher);
+        self.is_reordered().hash(hasher);
         if let Some(adversary) = &self.adversary {
             self.hash_budget(adversary.budget, hasher);
         }
@@ -73,11 +74,9 @@ impl<S: Sink> World<Model, S> {
             triggered: _,     // Empty between steps.
             command_count: _, // Only compared within a step.
             event_count: _,   // Only reported.
-            reordered_at,
+            reordered_at: _,  // Only decides what a choice costs.
             adversary,
         } = self;
-        // A search counts only the first reordering of an instant towards its limit, so hash whether there was one.
-        (*reordered_at == Some(*now) && self.is_mid_instant()).hash(hasher);
         // Servers truncate time to milliseconds, so the offset within a millisecond affects when a new lease expires.
         ((now.0 % 1_000) as u16).hash(hasher);
         if self.uses_absolute_time() {
@@ -144,7 +143,7 @@ impl<S: Sink> World<Model, S> {
             polls,
             last_dispatch,
             // The choice of the clients' start times. The times already chosen are only the path to this state.
-            arrivals: ArrivalState { offer, absent, started },
+            arrivals: ArrivalState { offer, absent, changed_profile, started: _ },
             // Hashed by `hash_budget`.
             budget: _,
             last_event_at: _,
@@ -158,7 +157,7 @@ impl<S: Sink> World<Model, S> {
             last_machine: _,
             local_client: _,
             symmetry: _, // Hashed below, as `completing_client()`.
-            // Depends only on whether the adversary chooses the start times, which `arrivals` shows.
+            // One of two constants, which `changed_profile` tells apart.
             profile: _,
         } = adversary;
         // The index and the earliest start only serve to describe the fault in a counterexample.
@@ -173,7 +172,7 @@ impl<S: Sink> World<Model, S> {
             }
         }
         (*last_dispatch == Some(self.now), self.completing_client()).hash(hasher);
-        (offer.is_some(), absent, started.is_empty()).hash(hasher);
+        (offer.is_some(), absent, changed_profile).hash(hasher);
         // Polls are only counted while the end of a fault or the start of a client has yet to be chosen.
         if adversary.has_open_times() {
             polls.hash(hasher);

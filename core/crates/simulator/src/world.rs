@@ -262,6 +262,12 @@ impl<B: Backend, S: Sink> World<B, S> {
         })
     }
 
+    /// Returns whether the current instant has left the default order and has more events, which a search can then
+    /// reorder at no further cost.
+    pub fn is_reordered(&self) -> bool {
+        self.reordered_at == Some(self.now) && self.is_mid_instant()
+    }
+
     /// Distinguishes an instant's first reordering from later ones, which do not count towards a search's limit.
     pub(super) fn order_choice_kind(&self) -> ChoiceKind {
         if self.reordered_at == Some(self.now) { ChoiceKind::Reorder } else { ChoiceKind::Order }

@@ -42,6 +42,7 @@ fn reports_are_independent_of_task_order_and_round_trip_through_json() {
     assert_reproducible(|| {
         ExploreJob::new(&ExploreRequest { faults: parse_budget("pause=1,crash=1").ok(), ..one_pause("token-lua") })
             .unwrap()
+            .with_threads(3)
     });
 }
 

@@ -99,7 +99,7 @@ fn finish(mut search: Search) -> (u64, bool) {
 fn in_lanes(mut search: Search, threads: usize) -> anyhow::Result<(u64, bool)> {
     let pool = rayon::ThreadPoolBuilder::new().num_threads(threads).build()?;
     while search.frontier_len() > 0 {
-        let mut lanes = search.start_round();
+        let mut lanes = search.start_round(threads);
         pool.install(|| lanes.par_iter_mut().with_max_len(1).for_each(|lane| search.run_lane(lane)));
         lanes.into_iter().for_each(|lane| search.merge_lane(lane));
     }

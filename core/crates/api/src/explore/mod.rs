@@ -49,6 +49,7 @@ pub struct ExploreJob {
     has_default_budget: bool,
     split_after: u64,
     shard: Shard,
+    threads: usize,
     search: Search,
     /// The results at the time when the frontier was divided among the shards.
     common: Option<Summary<StoredCounterexample>>,
@@ -101,6 +102,7 @@ impl ExploreJob {
             has_default_budget: request.faults.is_none(),
             split_after: request.split_after,
             shard: Shard::WHOLE,
+            threads: 1,
             common: None,
             states: 0,
             bytes: 0,
@@ -109,8 +111,16 @@ impl ExploreJob {
     }
 
     /// Restricts a new job to one shard.
-    pub fn with_shard(self, shard: Shard) -> ExploreJob {
+    pub fn with_shard(mut self, shard: Shard) -> ExploreJob {
+        if shard != Shard::WHOLE {
+            self.search.await_shards();
+        }
         ExploreJob { shard, ..self }
+    }
+
+    /// Divides a large search for this many threads. That can change its count of states, but not its answers.
+    pub fn with_threads(self, threads: usize) -> ExploreJob {
+        ExploreJob { threads, ..self }
     }
 
     /// Returns the bounds of the search. The job need not have run.
@@ -173,11 +183,11 @@ impl Job for ExploreJob {
             self.search.keep_shard(self.shard.index - 1, self.shard.count);
         }
         // New states are counted only when a round's lanes are merged, so the first task of this round reports the
-        // previous round's states as its work. The count drops if the search has started again with absolute times.
+        // previous round's states as its work. The count drops if the search has gone back to an earlier point.
         let mut work = states.saturating_sub(self.states);
         (self.states, self.bytes) = (states, self.search.bytes());
         let progress = TaskProgress { frontier, reached: self.search.reached(), ..TaskProgress::default() };
-        let lanes = self.search.start_round().into_iter();
+        let lanes = self.search.start_round(self.threads).into_iter();
         lanes.map(|lane| (lane, TaskProgress { work: std::mem::take(&mut work), ..progress })).collect()
     }
 

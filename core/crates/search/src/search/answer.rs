@@ -78,6 +78,12 @@ impl PropertyState {
         }
     }
 
+    /// Returns whether the first violation has been found or suspected since `before`.
+    pub fn has_news_since(&self, before: &PropertyState) -> bool {
+        let knowledge = |result: &PropertyState| (result.counterexample.is_some(), result.unconfirmed > 0);
+        knowledge(self) != knowledge(before)
+    }
+
     /// Returns whether too many violations were unconfirmed to try any more.
     pub fn is_abandoned(&self) -> bool {
         self.unconfirmed >= MAX_UNCONFIRMED

@@ -6,8 +6,10 @@
 //! An *order branch* runs the events of one [instant](locklab_history::time::Time) in another order.
 
 use locklab_history::choices::ChoicePoint;
+use locklab_history::time::{Span, Time};
 use locklab_history::{EndReason, Event, EventKind};
 use locklab_simulator::{StepStatus, idle_limit};
+use smallvec::SmallVec;
 
 use super::answer::PropertyState;
 use super::frontier::{BranchKind, BranchPoints, PathSuffix};
@@ -50,6 +52,23 @@ impl Expander<'_> {
     fn visit(&mut self, fingerprint: u64, cost: Cost) -> bool {
         self.search.visited.cost(fingerprint).is_none_or(|best| cost < best)
             && self.lane.visited.insert(fingerprint, cost)
+    }
+
+    /// Returns whether any violation will do, and not just the earliest. See [`super::stage`].
+    fn ignores_time(&self) -> bool {
+        self.search.is_scouting() && self.search.options.reductions == Reductions::On
+    }
+
+    /// Returns the cost of a visit. Within a layer, a state is expanded again if it is reached at an earlier `time`.
+    ///
+    /// If the time is ignored, the only better visit is one in an instant that is already reordered, because its other
+    /// orders belong to this layer and not to the next. Time zero is reserved for those visits.
+    fn visit_cost(&self, world: &CheckedWorld, time: impl FnOnce() -> Time) -> Cost {
+        self.lane.frontier.layer().with_time(match self.ignores_time() {
+            true if world.is_reordered() => Time::START,
+            true => Time::START + Span(1),
+            false => time() + Span(1),
+        })
     }
 
     /// Returns the cost of the current run so far.
@@ -128,6 +147,7 @@ impl Expander<'_> {
         let start = Position { run: self.runs.push(at, choice_point, alternative), step: 0 };
         let choices = self.runs.choices(start);
         let status = self.lane.replayer.step(&mut world, &choices);
+        self.record_faults(&world);
         let mut suffix = PathSuffix::new(start);
         suffix.push(self.open_choice_points(&world, choices.len()));
         if world.last_step_was_redundant() {
@@ -161,13 +181,9 @@ impl Expander<'_> {
     }
 
     /// Follows a run with default choices until it ends or reaches a visited state. `suffix` collects its branches.
-    fn follow(
-        &mut self,
-        world: &mut CheckedWorld,
-        mut status: StepStatus,
-        mut suffix: PathSuffix,
-        mut last_step_was_default: bool,
-    ) {
+    fn follow(&mut self, world: &mut CheckedWorld, mut status: StepStatus, mut suffix: PathSuffix, has_yielded: bool) {
+        let mut last_step_was_default = has_yielded;
+        let mut own_states = SmallVec::<[u64; 32]>::new();
         let mut fingerprinted_at = None;
         let mut has_snapshot = false;
         // A second snapshot, taken in a long stretch without cheap (non-fault) branches. Saved only if one follows.
@@ -189,7 +205,6 @@ impl Expander<'_> {
                 return;
             }
             self.record_coverage(world);
-            let cost = self.cost(world);
             if let StepStatus::Finished(_) = status {
                 self.lane.frontier.add(&suffix);
                 return self.check_end(world, EndReason::Idle);
@@ -203,18 +218,22 @@ impl Expander<'_> {
                 // A fingerprint counts for the instant only once an event other than an expiry has run in it.
                 fingerprinted_at = if world.has_dispatched_now() { Some(world.now()) } else { None };
                 let state = StateHash::new(world, false);
+                let state = if self.ignores_time() { state } else { state.with_reordering(world) };
                 if self.is_dominated(state, world) {
                     return self.add_branches(suffix, world, &race_free);
                 }
                 let fingerprint = state.fingerprint(world);
-                if !self.visit(fingerprint, cost) {
+                if !self.visit(fingerprint, self.visit_cost(world, || world.now())) {
                     self.add_branches(suffix, world, &race_free);
-                    // A default step into a known state may have closed a cycle.
-                    if last_step_was_default {
-                        self.check_if_endless(world, fingerprint);
+                    // A default step into a known state may have closed a cycle. If that state is another run's, that
+                    // run has gone on from there, and this one could at best have the same violation earlier.
+                    let may_be_own_state = has_yielded || own_states.contains(&fingerprint);
+                    if last_step_was_default && (may_be_own_state || !self.ignores_time()) {
+                        self.check_if_endless(world);
                     }
                     return;
                 }
+                own_states.push(fingerprint);
             }
             self.check_state(world, false);
             if self.cannot_improve_any(world) {
@@ -225,8 +244,7 @@ impl Expander<'_> {
             if outlook.is_none()
                 && world.now().since(world.sink().last_activity) > idle_limit(self.lane.plan.header.liveness_timeout)
             {
-                let state = StateHash::new(world, false).fingerprint(world);
-                outlook = Some(self.lane.outlook(world, state));
+                outlook = Some(self.lane.outlook(world));
                 if outlook == Some(Outlook::Endless) {
                     self.check_end(&mut world.clone(), EndReason::TimeLimit);
                 }
@@ -299,10 +317,10 @@ impl Expander<'_> {
     }
 
     /// Checks the end-of-run properties at a revisited state, if the run repeats forever from there.
-    fn check_if_endless(&mut self, world: &mut CheckedWorld, fingerprint: u64) {
+    fn check_if_endless(&mut self, world: &mut CheckedWorld) {
         let layer = self.lane.frontier.layer();
         if self.lane.properties.iter().any(|result| result.would_improve_at_end(world, layer)) {
-            match self.lane.outlook(world, fingerprint) {
+            match self.lane.outlook(world) {
                 Outlook::Endless => self.check_end(world, EndReason::TimeLimit),
                 Outlook::Active => {}
                 Outlook::Unknown => self.lane.mark_undecided(world),
@@ -316,8 +334,8 @@ impl Expander<'_> {
         world.sink_mut().checker.step(&Event { at, kind: EventKind::End(reason) });
         self.record_coverage(world);
         let state = StateHash::new(world, true);
-        let cost =
-            self.lane.properties.iter().map(|result| self.property_cost(result, world)).min().unwrap_or_default();
+        let starts = self.lane.properties.iter().map(|result| self.property_cost(result, world).time());
+        let cost = self.visit_cost(world, || starts.min().unwrap_or(at));
         if !self.is_dominated(state, world) && self.visit(state.fingerprint(world), cost) {
             self.check_state(world, true);
         }
@@ -325,14 +343,17 @@ impl Expander<'_> {
 
     /// Records what a run has reached. The state hash omits coverage, so this must come before the run is pruned.
     fn record_coverage(&mut self, world: &CheckedWorld) {
-        let coverage = &mut self.lane.coverage;
-        world.sink().checker.add_coverage_to(&mut coverage.runs);
+        world.sink().checker.add_coverage_to(&mut self.lane.coverage.runs);
+    }
+
+    /// Records the classes of a run's faults. Only the step in which it branches can add one.
+    fn record_faults(&mut self, world: &CheckedWorld) {
         let budget = self.search.options.budget;
         if let Some(left) = world.remaining_budget()
             && left != budget
         {
             let used = budget.iter().filter(|(class, count)| left.count(*class) < *count);
-            coverage.faults.extend(used.map(|(class, _)| class));
+            self.lane.coverage.faults.extend(used.map(|(class, _)| class));
         }
     }
 

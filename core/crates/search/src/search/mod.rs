@@ -7,7 +7,8 @@
 //! states.
 //!
 //! Branches are explored in layers of increasing [`Cost`]: fewest faults first, then fewest scheduling changes.
-//! The earliest violation in the first layer that has any is a minimal counterexample.
+//! The earliest violation in the first layer that has any is a minimal counterexample. Until it knows of a violation, the
+//! search only *scouts* for one, which takes fewer steps: see `stage`.
 //!
 //! # Absolute time
 //!
@@ -37,6 +38,7 @@ mod options;
 mod races;
 mod replayer;
 mod round;
+mod stage;
 mod state;
 mod summary;
 mod termination;
@@ -59,6 +61,7 @@ use locklab_locks::LockSpec;
 use locklab_scenario::Scenario;
 use locklab_simulator::{FaultBudget, Model, NotApplicable, Plan, World};
 use replayer::{Branch, CheckedWorld, MAX_LANES};
+use stage::Stage;
 use visited::Visited;
 
 use super::{Cost, Counterexample};
@@ -76,12 +79,17 @@ pub struct Search {
     runs: [Vec<Branch>; MAX_LANES],
     /// The lanes, each with a share of the frontier. A round hands them all out, and they come back one by one.
     lanes: Vec<SearchLane>,
-    /// The number of lanes, including those handed out: 1 at first, and `MAX_LANES` once the search goes parallel.
+    /// The number of lanes, including those handed out: 1 at first, and one for each thread in a large search.
     lane_count: usize,
     /// The cheapest layer that was unexplored at the start of the last round.
     reached: Cost,
     visited: Visited,
     properties: Vec<PropertyState>,
+    stage: Stage,
+    /// What scouting last found. It is reported only if the search is stopped before it has minimized that.
+    scouted: Vec<PropertyState>,
+    /// The steps of scouting that the search has gone back on.
+    discarded_steps: u64,
 }
 
 /// The status of a search.
@@ -150,18 +158,27 @@ impl Search {
             reached: Cost::ZERO,
             visited: Visited::new(),
             properties,
+            stage: Stage::Minimizing { through: None },
+            scouted: Vec::new(),
+            discarded_steps: 0,
         };
         search.with_expander(&mut lane, |expander| expander.start());
         search.merge_lane(lane);
         search
     }
 
+    /// Returns whether a run has used a timestamp that the fingerprints do not account for.
+    fn needs_absolute_time(&self) -> bool {
+        !self.plan.uses_absolute_time && self.lanes.iter().any(|lane| lane.replayer.used_absolute_time)
+    }
+
     /// Starts again, with the time in every fingerprint. A shard starts again as a whole search.
     fn restart_with_absolute_time(&mut self) {
         let plan = Arc::new(Plan { uses_absolute_time: true, ..Plan::clone(&self.plan) });
         let properties: Vec<_> = self.properties.iter().map(|result| result.property).collect();
-        *self =
+        let restarted =
             Search::start(self.scenario.clone(), &self.lock, plan, self.options, self.adversary.clone(), &properties);
+        *self = Search { stage: self.stage.clone(), ..restarted };
     }
 
     /// Expands roughly `states` more states, or fewer if the search finishes or mostly revisits known states.
@@ -170,7 +187,7 @@ impl Search {
     pub fn advance(&mut self, states: usize) -> SearchProgress {
         let mut remaining = states as u64;
         while remaining > 0 && self.frontier_len() > 0 {
-            for mut lane in self.take_lanes() {
+            for mut lane in self.start_round(1) {
                 remaining = remaining.saturating_sub(self.expand_entries(&mut lane, remaining));
                 self.merge_lane(lane);
             }
@@ -180,23 +197,31 @@ impl Search {
 
     /// Accepts the counterexamples found so far, even though cheaper ones may exist.
     pub fn accept_best(&mut self) {
+        self.properties.iter_mut().zip(self.scouted.drain(..)).for_each(|(result, found)| result.merge(found));
         for result in &mut self.properties {
             result.is_final = result.counterexample.is_some();
         }
     }
 
-    /// Returns the number of distinct states visited.
+    /// Returns the number of distinct states visited. It drops when the search goes back to minimize a counterexample.
     pub fn states(&self) -> usize {
         self.visited.count()
     }
 
     /// Returns the number of steps simulated, including repeats. It measures work independently of the machine.
     pub fn steps(&self) -> u64 {
-        self.lanes.iter().map(|lane| lane.replayer.steps).sum()
+        self.discarded_steps + self.lanes.iter().map(|lane| lane.replayer.steps).sum::<u64>()
+    }
+
+    /// Prepares a new search for [`Search::keep_shard`]. Until then, it does the same on any number of threads.
+    pub fn await_shards(&mut self) {
+        self.stage = Stage::AwaitingShards;
     }
 
     /// Deals the frontier entries out to `count` shards in turn, and keeps only those of shard `index` (from 0).
     pub fn keep_shard(&mut self, index: u32, count: u32) {
+        assert!(!self.is_scouting(), "a search must await its shards from the start");
+        self.stage = Stage::Minimizing { through: None };
         let mut owners = (0..count).cycle();
         for SearchLane { frontier, replayer, .. } in &mut self.lanes {
             frontier.retain(|branches| {
@@ -236,7 +261,11 @@ impl Search {
     /// Returns the approximate memory use in bytes.
     pub fn bytes(&self) -> usize {
         let runs: usize = self.runs.iter().map(Vec::capacity).sum();
-        self.visited.bytes() + runs * size_of::<Branch>() + self.lanes.iter().map(SearchLane::bytes).sum::<usize>()
+        let saved = if let Stage::Scouting { saved, .. } = &self.stage { saved.bytes() } else { 0 };
+        saved
+            + self.visited.bytes()
+            + runs * size_of::<Branch>()
+            + self.lanes.iter().map(SearchLane::bytes).sum::<usize>()
     }
 
     /// Returns the current answers, in the order in which the properties were given.

@@ -37,7 +37,8 @@ pub enum Arrivals {
 ///
 /// The reductions skip states that were already reached with fewer faults, reorderings of independent steps
 /// (partial-order reduction), states that differ only in the numbering of the nodes, states between steps that offer
-/// no choice, and fault end times in repeated rounds of a retry loop.
+/// no choice, and fault end times in repeated rounds of a retry loop. While no violation is known, they also skip
+/// states that were already reached at another time or in another order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reductions {
     /// Applies all reductions.

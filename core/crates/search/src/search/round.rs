@@ -4,8 +4,8 @@
 //! the frontier for a fixed number of steps. It reads the shared visited set, which does not change during the round,
 //! and buffers what it finds. Between rounds, the buffers are merged in lane order and idle lanes steal work.
 //!
-//! No lane can observe another's timing, so every result is the same on any number of threads. The price is that two
-//! lanes can expand the same state within one round. It is still counted once.
+//! No lane can observe another's timing, so a search is repeatable. The price is that two lanes can expand the same
+//! state within one round, so there are no more lanes than threads. Only a [scouting](super::stage) search has several.
 
 use std::sync::Arc;
 
@@ -16,8 +16,11 @@ use super::lane::SearchLane;
 use super::replayer::{MAX_LANES, RunTree};
 use super::{Search, initial_world, search_plan};
 
-/// The steps after which a lane ends its round. Longer rounds repeat more work; shorter ones synchronize more often.
+/// The steps after which an undivided search ends its round, and can be stopped.
 const STEPS_PER_ROUND: u64 = 512;
+
+/// The same for each of several lanes. Longer rounds repeat more work; shorter ones synchronize more often.
+const STEPS_PER_PARALLEL_ROUND: u64 = 2_048;
 
 /// A search stays in one lane for this many states, because each further lane has to be set up.
 const MIN_PARALLEL_STATES: usize = 2_048;
@@ -25,19 +28,26 @@ const MIN_PARALLEL_STATES: usize = 2_048;
 /// A lane gives away half of its entries only if it has this many. The receiver must replay runs to reach them.
 const MIN_ENTRIES_TO_SPLIT: usize = 8;
 
-/// The limit on a lane's snapshots (saved worlds) once the search has several lanes, about 32 MB in all.
-const SNAPSHOTS_PER_LANE: usize = 256;
+/// The limit on the snapshots (saved worlds) of several lanes together, about 32 MB.
+const SNAPSHOTS_OF_ALL_LANES: usize = 4_096;
 
 impl Search {
-    /// Starts a round and returns its lanes, or none if the search has finished.
+    /// Starts a round in the next unexplored layer. Returns up to `threads` lanes, or none if the search has finished.
     ///
     /// Pass each lane to [`Search::run_lane`] on any thread, and then all of them, in order, to
     /// [`Search::merge_lane`]. The other methods are meaningful only between rounds.
-    pub fn start_round(&mut self) -> Vec<SearchLane> {
-        if self.lanes.len() == 1 && self.states() >= MIN_PARALLEL_STATES && self.frontier_len() > 0 {
-            self.add_lanes();
+    pub fn start_round(&mut self, threads: usize) -> Vec<SearchLane> {
+        let next_layers = self.lanes.iter().filter_map(|lane| lane.frontier.next_layer());
+        let Some((layer, min_cost)) = next_layers.min().zip(self.min_cost()) else { return Vec::new() };
+        self.reached = min_cost;
+        self.choose_stage(layer, threads);
+        if threads > 1 && self.lanes.len() == 1 && self.is_scouting() && self.states() >= MIN_PARALLEL_STATES {
+            self.divide(threads.min(MAX_LANES));
         }
-        self.take_lanes()
+        let mut lanes = std::mem::take(&mut self.lanes);
+        lanes.iter_mut().for_each(|lane| lane.frontier.enter(layer));
+        steal_work(&mut lanes);
+        lanes
     }
 
     /// Explores a lane's share of the round, which takes a few milliseconds.
@@ -55,28 +65,19 @@ impl Search {
         if self.lanes.len() < self.lane_count {
             return;
         }
-        if !self.plan.uses_absolute_time && self.lanes.iter().any(|lane| lane.replayer.used_absolute_time) {
+        self.minimize_findings();
+        if self.needs_absolute_time() {
             self.restart_with_absolute_time();
         } else {
             self.finalize_minimal();
         }
     }
 
-    /// Moves all lanes to the next unexplored cost layer, balances them and hands them out.
-    pub(super) fn take_lanes(&mut self) -> Vec<SearchLane> {
-        let next_layers = self.lanes.iter().filter_map(|lane| lane.frontier.next_layer());
-        let Some((layer, min_cost)) = next_layers.min().zip(self.min_cost()) else { return Vec::new() };
-        self.reached = min_cost;
-        let mut lanes = std::mem::take(&mut self.lanes);
-        lanes.iter_mut().for_each(|lane| lane.frontier.enter(layer));
-        steal_work(&mut lanes);
-        lanes
-    }
-
     /// Expands frontier entries until the lane's round is over or `limit` states are expanded. Returns the number of
     /// states expanded. An entry that finds no new state counts as one, so that it still uses up the limit.
     pub(super) fn expand_entries(&self, lane: &mut SearchLane, limit: u64) -> u64 {
-        let last_step = lane.replayer.steps + STEPS_PER_ROUND;
+        let steps = if self.lane_count == 1 { STEPS_PER_ROUND } else { STEPS_PER_PARALLEL_ROUND };
+        let last_step = lane.replayer.steps + steps;
         let mut used = 0;
         self.with_expander(lane, |expander| {
             while used < limit
@@ -100,15 +101,15 @@ impl Search {
         expander.lane.runs = expander.runs.added;
     }
 
-    fn add_lanes(&mut self) {
+    fn divide(&mut self, count: usize) {
         let properties: Vec<_> = self.properties.iter().map(|result| result.property).collect();
-        for index in 1..MAX_LANES {
+        for index in 1..count {
             let plan = search_plan(&self.scenario, &self.lock).expect("the first lane has the same plan");
             let plan = Arc::new(Plan { uses_absolute_time: self.plan.uses_absolute_time, ..plan });
             let world = initial_world(&plan, &self.adversary, &properties);
             self.lanes.push(SearchLane::new(index, plan, world));
         }
-        self.lanes.iter_mut().for_each(|lane| lane.replayer.max_snapshots = SNAPSHOTS_PER_LANE);
+        self.lanes.iter_mut().for_each(|lane| lane.replayer.max_snapshots = SNAPSHOTS_OF_ALL_LANES / count);
         self.lane_count = self.lanes.len();
     }
 }

@@ -30,6 +30,15 @@ impl StateHash {
         })
     }
 
+    /// Tells a state in an instant that [is already reordered](locklab_simulator::World::is_reordered) from the same
+    /// state in one that is not. They have the same continuations, but at different costs.
+    pub fn with_reordering(mut self, world: &CheckedWorld) -> StateHash {
+        if world.is_reordered() {
+            self.0.write_u8(1);
+        }
+        self
+    }
+
     /// Returns the fingerprint, including the remaining fault budget.
     pub fn fingerprint(self, world: &CheckedWorld) -> u64 {
         self.with_budget(world, world.remaining_budget().unwrap_or_default())

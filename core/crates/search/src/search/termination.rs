@@ -44,8 +44,9 @@ enum Stop {
 }
 
 impl SearchLane {
-    /// Returns what lies ahead of `world`, whose fingerprint is `start`.
-    pub(super) fn outlook(&mut self, world: &CheckedWorld, start: u64) -> Outlook {
+    /// Returns what lies ahead of `world`.
+    pub(super) fn outlook(&mut self, world: &mut CheckedWorld) -> Outlook {
+        let start = StateHash::new(world, false).fingerprint(world);
         if let Some(known) = self.outlooks.get(&start) {
             return *known;
         }

@@ -21,17 +21,17 @@ fn undivided(mut search: Search) -> Search {
 fn on_threads(mut search: Search, threads: usize) -> Search {
     let mut is_divided = false;
     while search.frontier_len() > 0 {
-        let mut lanes = search.start_round();
+        let mut lanes = search.start_round(threads);
         is_divided |= lanes.len() > 1;
-        let share = lanes.len().div_ceil(threads);
+        assert!(lanes.len() <= threads);
         std::thread::scope(|scope| {
-            for lanes in lanes.chunks_mut(share).rev() {
-                scope.spawn(|| lanes.iter_mut().for_each(|lane| search.run_lane(lane)));
+            for lane in lanes.iter_mut().rev() {
+                scope.spawn(|| search.run_lane(lane));
             }
         });
         lanes.into_iter().for_each(|lane| search.merge_lane(lane));
     }
-    assert!(is_divided, "the search is too small for this test");
+    assert!(is_divided || threads == 1, "the search is too small for this test");
     search
 }
 
@@ -45,16 +45,48 @@ fn lanes_visit_the_states_of_the_undivided_search_with_little_extra_work() {
     let search = search("token-lua", &[Property::NoForeignRelease], Reductions::Off);
     let (whole, divided) = (undivided(search.clone()), on_threads(search, 2));
     assert_eq!((whole.states(), costs(whole.summary())), (divided.states(), costs(divided.summary())));
-    assert!(divided.steps() * 2 < whole.steps() * 3, "{} steps instead of {}", divided.steps(), whole.steps());
+    assert!(divided.steps() * 4 < whole.steps() * 5, "{} steps instead of {}", divided.steps(), whole.steps());
 }
 
 #[test]
 #[ignore = "slow; run by cargo xtask test --all"]
-fn counterexamples_and_counts_are_independent_of_the_thread_count() {
-    let search = search("get-then-del", &Property::ALL, Reductions::Off);
-    let summary = on_threads(search.clone(), 1).summary();
-    assert_eq!(summary, on_threads(search.clone(), 5).summary());
-    assert_eq!(costs(summary), costs(undivided(search).summary()));
+fn counterexamples_are_independent_of_the_thread_count() {
+    let search = search("get-then-del", &Property::ALL, Reductions::On);
+    let answers = on_threads(search.clone(), 1).summary().answers;
+    for threads in [2, 5] {
+        assert_eq!(on_threads(search.clone(), threads).summary().answers, answers, "{threads} threads");
+    }
+}
+
+/// The lanes come across this violation first, because it takes three faults.
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn a_late_counterexample_is_that_of_a_search_that_never_scouts() {
+    let text = "title = 'T'\nservers = { redis = 'independent', nodes = 5 }
+        lock = { kind = 'redlock', ttl = '3s', retry = '1s' }
+        client = [{ name = 'A', work = '1s' }, { name = 'B', starts = '500ms', work = '1s' }]";
+    let scenario = Scenario::parse("late", text).expect("a valid scenario");
+    let (lock, budget) = (scenario.lock.spec().unwrap(), parse_budget("evict=3").unwrap());
+    let search = Search::new(&scenario, &lock, budget, &[Property::NoLostUpdate]).expect("compatible lock");
+    let mut minimizing = search.clone();
+    minimizing.await_shards();
+    let answers = undivided(minimizing).summary().answers;
+    assert!(matches!(answers[0].1, SearchAnswer::Violated(_)));
+    for threads in [1, 2, 5] {
+        assert_eq!(on_threads(search.clone(), threads).summary().answers, answers, "{threads} threads");
+    }
+}
+
+#[test]
+fn a_search_that_is_stopped_before_it_minimizes_reports_what_it_has_scouted() {
+    let mut search = search("token-lua", &[Property::MutualExclusion], Reductions::On);
+    let mut most_states = 0;
+    while search.states() >= most_states {
+        most_states = search.states();
+        assert_eq!(search.advance(1), SearchProgress::Running);
+    }
+    search.accept_best();
+    assert!(matches!(search.answers().next(), Some((_, SearchAnswer::Violated(_)))));
 }
 
 #[test]

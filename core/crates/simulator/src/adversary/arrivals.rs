@@ -48,6 +48,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         if self.choices.choose(ChoiceKind::Arrival, 2) == 0 {
             return;
         }
+        adversary.arrivals.changed_profile = adversary.profile != profile;
         adversary.profile = profile;
         adversary.arrivals.absent = self.plan.processes().collect();
         self.queue.retain(|item| !matches!(item, Pending::Recovery(Recovery::Restart(_))));

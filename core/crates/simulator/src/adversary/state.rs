@@ -108,6 +108,8 @@ pub(crate) struct ArrivalState {
     /// `Some` while the run has yet to choose between the scenario's start times and the adversary's. If it chooses
     /// the adversary's, this profile replaces [`Adversary::profile`].
     pub offer: Option<TimingProfile>,
+    /// Whether that replacement made a difference. If not, runs with both kinds of start times can share their states.
+    pub changed_profile: bool,
     /// The processes whose start time the adversary has yet to choose.
     pub absent: SmallVec<[ClientId; 4]>,
     /// The other processes, with their chosen start times.
