@@ -61,7 +61,6 @@ messages! {
     apply: msg!("Apply"),
     design_review: msg!("Design review"),
     reviewing_design: msg!("Testing your design…"),
-    seeking_cure: msg!("Looking for a cure…"),
 
     // Scenario and lock selection
     story: msg!("Is a Redis lock safe?"),

@@ -14,7 +14,6 @@ use rayon::{ThreadPool, ThreadPoolBuilder};
 
 use super::interrupt::Interrupt;
 use super::messages;
-use crate::output::note::note;
 use crate::output::progress::ProgressLine;
 
 /// The usual size of the main thread's stack, so that any run that works there also works in a task.
@@ -84,12 +83,11 @@ impl Executor {
             }
             // A job may learn its size only after its first batches, so ask again for each batch.
             let Usage { progress, work, .. } = usage.get_mut().expect("a task panicked");
-            if let Some(notice) = job.take_notice() {
-                progress.suspend(|| note(&notice, self.language));
-            }
             let total = job.total_work();
-            if let Some(total) = total {
-                progress.set_total(*work, total, unit);
+            match (total, job.interim()) {
+                (Some(total), Some(interim)) => progress.set_interim(total, &interim),
+                (Some(total), None) => progress.set_total(*work, total, unit),
+                (None, _) => {}
             }
             let execute = |task| self.execute(job, task, &usage, unit, total);
             // Tasks vary widely in cost, so each is scheduled separately. `collect` preserves their order.

@@ -5,8 +5,12 @@ use std::io::{IsTerminal, Write as _};
 use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
+use locklab_core::api::Interim;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
+use locklab_core::view::document::Document;
+
+use super::terminal;
 
 /// A spinner or progress bar that is cleared on drop.
 #[derive(Debug)]
@@ -52,6 +56,22 @@ impl ProgressLine {
         self.bar.set_length(count);
         self.bar.set_position(done);
         self.bar.set_message("");
+    }
+
+    /// Shows a progress bar that ends at `total`, below what the job has found so far.
+    pub fn set_interim(&self, total: u64, interim: &Interim) {
+        if self.bar.is_hidden() {
+            return;
+        }
+        let findings = Document::build(|doc| {
+            interim.problem.iter().chain(&interim.answer).for_each(|sentence| doc.paragraph(sentence));
+        });
+        let findings = terminal::render(&findings, self.language);
+        self.bar.set_style(style("{prefix}{bar:24} {whole_percent}% {elapsed} {msg}"));
+        self.bar.set_length(total);
+        self.bar.set_prefix(anstream::adapter::strip_str(&findings).to_string());
+        self.replace_message(&interim.activity);
+        self.bar.force_draw();
     }
 
     fn with_template(template: &str, language: Language) -> ProgressLine {
@@ -117,5 +137,12 @@ fn style(template: &str) -> ProgressStyle {
     let rate = |state: &ProgressState, out: &mut dyn Write| {
         let _ = write!(out, "{:.0}", state.per_sec());
     };
-    ProgressStyle::with_template(template).expect("the template is valid").with_key("rate", rate)
+    // The built-in `percent` would round up to 100.
+    let whole_percent = |state: &ProgressState, out: &mut dyn Write| {
+        let _ = write!(out, "{}", (state.fraction() * 100.0).floor());
+    };
+    ProgressStyle::with_template(template)
+        .expect("the template is valid")
+        .with_key("rate", rate)
+        .with_key("whole_percent", whole_percent)
 }

@@ -1,9 +1,9 @@
 //! The advice of a design review for the common tasks, and for designs whose advice was once refuted.
 
-use locklab_core::api::{Job, RunSpec};
+use locklab_core::api::RunSpec;
 use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{
-    Budget, Condition, DesignJob, DesignRequest, Effort, MeasuredSystem, RecommendationKind, review_design,
+    Budget, Condition, DesignRequest, Effort, MeasuredSystem, RecommendationKind, review_design,
 };
 use locklab_core::edits::{DesignChange, LockRepair, Options};
 use locklab_core::scenario::{Scenario, Starter};
@@ -121,21 +121,6 @@ fn a_review_ends_with_its_budget() {
     let report =
         review_design(&DesignRequest { budget, ..request(&scenario("guard=version"), FailureMode::Pause) }).unwrap();
     assert!(!report.passed() && !report.is_complete && report.recommendation.action == RecommendationKind::Undecided);
-}
-
-#[test]
-fn what_is_wrong_is_said_before_the_cure_is_known() {
-    let mut job = DesignJob::new(&request(&scenario(""), FailureMode::Pause)).unwrap();
-    let notice = loop {
-        let batch = job.next_batch();
-        if let Some(notice) = job.take_notice() {
-            break notice;
-        }
-        assert!(!batch.is_empty());
-        batch.into_iter().for_each(|task| job.record(job.execute(task, &mut |_| None)));
-    };
-    assert!(notice.english().contains("can corrupt the"), "{notice:?}");
-    assert_eq!(job.report().unwrap().recommendation.action, RecommendationKind::Undecided);
 }
 
 #[test]

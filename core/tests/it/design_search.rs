@@ -172,10 +172,10 @@ fn the_fixed_file_keeps_its_comments_and_needs_no_further_change() {
 #[test]
 fn a_stopped_review_does_not_pass_and_says_what_it_did_not_try() {
     let mut job = DesignJob::new(&DesignRequest::new(RunSpec::from(&scenario("guard=version")))).unwrap();
-    let mut runs = 0;
+    let mut finished_tasks = 0;
     run_job(&mut job, &mut |progress| {
-        runs += progress.work;
-        (runs > 30).then_some(StopReason::Time)
+        finished_tasks += u32::from(progress.work > 0);
+        (finished_tasks > 2).then_some(StopReason::Time)
     });
     let report = job.report().unwrap();
     assert!(!report.passed() && report.recommendation.action == RecommendationKind::Undecided);

@@ -11,14 +11,14 @@ use super::source::PASTED_SCENARIO_NAME;
 use super::view::{MAX_LINKED_BYTES, escape, unescape};
 use super::work::{LOCK_KEY, drop_changed_numbers, drop_stale_prose};
 use super::{Action, FormEdit, JobStatus, State, Task, View, Work};
-use crate::worker::{DesignPage, DiagnosisPage, JobProgress, JobRequest, WorkerMessage};
+use crate::worker::{DesignPage, InterimPage, JobProgress, JobRequest, WorkerMessage};
 
 /// A design review and the text that it belongs to.
 #[derive(Clone, Debug, PartialEq)]
 pub struct DesignState {
     work: Work,
     status: JobStatus<DesignPage>,
-    diagnosis: Option<Rc<DiagnosisPage>>,
+    interim: Option<Rc<InterimPage>>,
     /// What had to change with the lock, if that was the last edit.
     adaptations: Vec<Adaptation>,
     /// The index of the slide that fills the window, if the review is being presented.
@@ -59,9 +59,9 @@ impl State {
         self.current_design().map_or(JobStatus::Running(JobProgress::default()), |design| design.status.clone())
     }
 
-    /// Returns what its review has found wrong, which is known before the result.
-    pub fn design_diagnosis(&self) -> Option<&DiagnosisPage> {
-        self.current_design()?.diagnosis.as_deref()
+    /// Returns what its review has found before the result.
+    pub fn design_interim(&self) -> Option<&InterimPage> {
+        self.current_design()?.interim.as_deref()
     }
 
     /// Returns the review and the index of its slide, while it is being presented.
@@ -131,8 +131,11 @@ impl State {
             (DesignAction::StopPresenting, _) => design.slide = None,
             (DesignAction::Apply | DesignAction::Present(_), _) => {}
             (DesignAction::Toggle, JobStatus::Running(_)) => design.status = JobStatus::Idle,
-            (DesignAction::Toggle, _) => design.status = JobStatus::Running(JobProgress::default()),
-            (DesignAction::Worker(WorkerMessage::Diagnosis(page)), _) => design.diagnosis = Some(page),
+            (DesignAction::Toggle, _) => {
+                design.status = JobStatus::Running(JobProgress::default());
+                design.interim = None;
+            }
+            (DesignAction::Worker(WorkerMessage::Interim(page)), _) => design.interim = Some(page),
             (DesignAction::Worker(message), _) => design.status.update(message, |message| match message {
                 WorkerMessage::Design(page) => Some(page),
                 _ => None,
@@ -150,7 +153,7 @@ impl State {
         self.current_design().cloned().unwrap_or_else(|| DesignState {
             work: self.design_work(),
             status: self.design_status(),
-            diagnosis: None,
+            interim: None,
             slide: None,
             adaptations: Vec::new(),
         })

@@ -1,6 +1,7 @@
 //! Lays out a design review for the page.
 
-use locklab_core::design_review::{DesignReport, DesignSlide, Diagnosis};
+use locklab_core::api::{Interim, Job};
+use locklab_core::design_review::{DesignJob, DesignReport, DesignSlide, Diagnosis};
 use locklab_core::i18n::Text;
 use locklab_core::view::document::{Document, Embedding};
 use serde::{Deserialize, Serialize};
@@ -57,7 +58,37 @@ impl From<DesignSlide> for SlidePage {
     }
 }
 
-/// What goes wrong in a design, to be displayed until the report is ready.
+/// An [`Interim`], to be displayed until the report is ready.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct InterimPage {
+    /// What the review is doing.
+    pub activity: Text,
+    /// What it has found wrong.
+    pub diagnosis: Option<DiagnosisPage>,
+    /// The provisional answer, as plain text.
+    pub answer: Option<Text>,
+}
+
+/// Remembers what the page has been told about a running review.
+#[derive(Default)]
+pub(super) struct InterimWatcher {
+    interim: Option<Interim>,
+    diagnosis: Option<DiagnosisPage>,
+}
+
+impl InterimWatcher {
+    /// Returns what to display, if that has changed. The diagnosis is drawn once for each problem.
+    pub fn take_change(&mut self, job: &DesignJob) -> Option<InterimPage> {
+        let interim = job.interim().filter(|interim| self.interim.as_ref() != Some(interim))?;
+        let previous = self.interim.replace(interim.clone());
+        if interim.problem != previous.and_then(|previous| previous.problem) {
+            self.diagnosis = job.diagnosis().map(DiagnosisPage::from);
+        }
+        Some(InterimPage { activity: interim.activity, diagnosis: self.diagnosis.clone(), answer: interim.answer })
+    }
+}
+
+/// What goes wrong in a design.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct DiagnosisPage {
     /// The main risk in one line.

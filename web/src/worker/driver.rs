@@ -18,7 +18,7 @@ const UPDATE_INTERVAL_MILLIS: u64 = 200;
 /// The progress of a running job.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JobProgress {
-    /// The completed work in the job's unit: states or runs.
+    /// The completed work in the job's unit, such as states or runs.
     pub work: u64,
     /// The total work, if it is known in advance.
     pub total: Option<u64>,
@@ -51,7 +51,7 @@ impl<'a> Driver<'a> {
     pub fn run_with_news<J: api::Job>(
         mut self,
         mut job: J,
-        take_news: fn(&mut J) -> Option<WorkerMessage>,
+        mut take_news: impl FnMut(&J) -> Option<WorkerMessage>,
     ) -> Result<Rc<J::Report>, Error> {
         let start = self.last_update;
         let mut progress = JobProgress::default();
@@ -60,7 +60,7 @@ impl<'a> Driver<'a> {
             if batch.is_empty() {
                 return job.report().map(Rc::new);
             }
-            if let Some(news) = take_news(&mut job) {
+            if let Some(news) = take_news(&job) {
                 (self.send)(news);
             }
             progress.total = job.total_work();

@@ -10,7 +10,7 @@ mod error;
 mod import;
 mod run;
 
-pub use design::{DesignPage, DiagnosisPage, SlidePage};
+pub use design::{DesignPage, DiagnosisPage, InterimPage, SlidePage};
 pub use driver::JobProgress;
 pub(crate) use error::JobError;
 pub(crate) use run::simulate;
@@ -26,6 +26,7 @@ use locklab_core::design_review::{DesignJob, DesignRequest};
 use locklab_core::lock_review::{ReviewJob, ReviewReport, ReviewRequest};
 use serde::{Deserialize, Serialize};
 
+use self::design::InterimWatcher;
 use self::driver::Driver;
 
 /// A search then reports the failures that it has found, and leaves the other properties unknown.
@@ -60,8 +61,8 @@ pub enum WorkerMessage {
     Explore(Rc<ExploreReport>),
     /// The result of [`JobRequest::Review`], or the report that [`JobRequest::ValidateFile`] found.
     Review(Rc<ReviewReport>),
-    /// What [`JobRequest::Design`] has found wrong. It goes on to look for the cure.
-    Diagnosis(Rc<DiagnosisPage>),
+    /// What [`JobRequest::Design`] has found so far.
+    Interim(Rc<InterimPage>),
     /// The result of [`JobRequest::Design`].
     Design(Rc<DesignPage>),
     /// The result of [`JobRequest::Run`].
@@ -79,10 +80,7 @@ impl WorkerMessage {
     pub fn is_last(&self) -> bool {
         !matches!(
             self,
-            WorkerMessage::Progress(_)
-                | WorkerMessage::Diagnosis(_)
-                | WorkerMessage::Cells(_)
-                | WorkerMessage::Failed(_)
+            WorkerMessage::Progress(_) | WorkerMessage::Interim(_) | WorkerMessage::Cells(_) | WorkerMessage::Failed(_)
         )
     }
 }
@@ -103,8 +101,9 @@ fn run(job: &str, driver: Driver<'_>) -> Result<WorkerMessage, Error> {
         }
         JobRequest::Review(request) => WorkerMessage::Review(driver.run(ReviewJob::new(&request)?)?),
         JobRequest::Design(request) => {
+            let mut watcher = InterimWatcher::default();
             let report = driver.run_with_news(DesignJob::new(&request)?, |job| {
-                Some(WorkerMessage::Diagnosis(Rc::new(job.take_diagnosis()?.into())))
+                Some(WorkerMessage::Interim(Rc::new(watcher.take_change(job)?)))
             })?;
             WorkerMessage::Design(Rc::new(report.as_ref().into()))
         }

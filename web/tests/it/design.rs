@@ -14,16 +14,27 @@ fn receive(state: State, message: WorkerMessage) -> State {
 }
 
 #[test]
-fn what_goes_wrong_is_drawn_while_the_cure_is_sought() {
-    let state = filled_in("edit-value", &[]);
-    let messages = run_job(&JobRequest::Design(quick_request(&state)));
-    let state = messages.into_iter().take_while(|it| !it.is_last()).fold(state, receive);
+fn what_goes_wrong_and_then_a_provisional_answer_are_shown_before_the_report() {
+    let mut state = filled_in("edit-value", &[]);
+    let mut messages = run_job(&JobRequest::Design(quick_request(&state))).into_iter();
+    while state.design_interim().is_none_or(|interim| interim.diagnosis.is_none()) {
+        state = receive(state, messages.next().unwrap());
+    }
     let html = render(state.clone());
     for expected in ["Looking for a cure", "but yours last 8 s", "was lost", "drawing wide"] {
         assert!(html.contains(expected), "{expected}");
     }
-    assert!(render(state.apply(Action::Design(DesignAction::Toggle))).contains("was lost"), "Stop keeps it");
-    assert_eq!(edit(&state, FormEdit::Answer("ttl", "30s".into())).design_diagnosis(), None);
+    assert!(!html.contains("Provisional"));
+
+    state = receive(state, messages.find(|message| matches!(message, WorkerMessage::Interim(_))).unwrap());
+    let html = render(state.clone());
+    for expected in ["Confirming", "Provisional answer: keep", "version check", "was lost"] {
+        assert!(html.contains(expected), "{expected}");
+    }
+    let stopped = render(state.apply(Action::Design(DesignAction::Toggle)));
+    assert!(stopped.contains("was lost") && !stopped.contains("Provisional"), "Stop keeps only what is certain");
+    assert_eq!(edit(&state, FormEdit::Answer("ttl", "30s".into())).design_interim(), None);
+    assert!(!render(messages.fold(state, receive)).contains("Provisional"));
 }
 
 /// Returns the text of each slide.

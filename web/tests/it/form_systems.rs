@@ -37,7 +37,8 @@ fn assert_diagnosis(state: &State, phrases: &[&str]) {
     let mut job = DesignJob::new(&quick_request(state)).unwrap();
     loop {
         let batch = job.next_batch();
-        if let Some(diagnosis) = job.take_diagnosis() {
+        if job.interim().is_some_and(|interim| interim.problem.is_some()) {
+            let diagnosis = job.diagnosis().unwrap();
             return assert_in_order(&Document::build(|doc| diagnosis.write(doc)).markdown(Language::English), phrases);
         }
         assert!(!batch.is_empty(), "nothing goes wrong");

@@ -107,7 +107,7 @@ fn a_design_review_gives_one_decision_in_every_format() {
     let command = ["review", "expiry/gc-pause", "--set", "ruled_out=[]", "--only", "pause"];
     let review = |extra_args: &[&str]| {
         let output = locklab(&[&command[..], &["--lock", "none+version"], extra_args].concat());
-        assert_eq!(output.stderr.contains("can corrupt the balance. Looking for a cure."), output.code == Some(1));
+        assert_eq!(output.stderr, "", "a pipe gets only the report");
         (output.code, output.stdout)
     };
     let (code, text) = review(&[]);

@@ -130,7 +130,7 @@ fn untested_property_is_not_a_success() {
 #[test]
 fn interrupted_search_reports_partial_results() {
     let large = ["explore", GC_PAUSE, "--lock", "fenced", "--faults", "pause=2,crash=1,clock-step=2"];
-    let stdout = super::interrupt::output(&[&large[..], &["--property", "no-stale-write"]].concat());
+    let stdout = super::terminal::interrupted_output(&[&large[..], &["--property", "no-stale-write"]].concat());
     assert!(stdout.starts_with("Unknown: interrupted"), "{stdout}");
     assert!(stdout.lines().any(|line| line.starts_with("Unknown:") && line.contains("stale write")), "{stdout}");
 }

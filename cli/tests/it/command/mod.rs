@@ -11,8 +11,6 @@ mod exit_codes;
 mod explore;
 mod first_guess;
 mod help;
-#[cfg(unix)]
-mod interrupt;
 mod ladder;
 mod overwriting;
 mod readme;
@@ -21,6 +19,8 @@ mod report;
 mod review;
 mod screen;
 mod shards;
+#[cfg(unix)]
+mod terminal;
 mod writing;
 
 use std::io::Write;

@@ -215,6 +215,6 @@ fn rejects_invalid_shard_numbers_and_formats() {
 #[test]
 #[ignore = "slow; run by cargo xtask test --all"]
 fn an_interrupted_comparison_reports_partial_results() {
-    let stdout = super::interrupt::output(&["compare", "--all"]);
+    let stdout = super::terminal::interrupted_output(&["compare", "--all"]);
     assert!(stdout.contains("of lock and fault were not tested"), "{stdout}");
 }

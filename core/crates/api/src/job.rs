@@ -38,12 +38,12 @@ pub trait Job: Sync {
     /// Fails if a scenario derived from the request, such as a counterexample, is invalid.
     fn report(&self) -> Result<Self::Report, Error>;
 
-    /// Returns an interim result that the user should see now, each once. Ask after [`Job::next_batch`].
-    fn take_notice(&mut self) -> Option<Text> {
+    /// Returns what to show during the current batch, in place of a count of work. Ask after [`Job::next_batch`].
+    fn interim(&self) -> Option<Interim> {
         None
     }
 
-    /// Returns the sum of all [`TaskProgress::work`], if it is known in advance.
+    /// Returns the most that all [`TaskProgress::work`] adds up to, if that is known in advance.
     fn total_work(&self) -> Option<u64> {
         None
     }
@@ -52,6 +52,17 @@ pub trait Job: Sync {
     fn bytes(&self) -> usize {
         0
     }
+}
+
+/// What a job can say before its report. Each replaces the previous one, and the report replaces the last.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Interim {
+    /// What the job is doing, in a few words.
+    pub activity: Text,
+    /// What it has found wrong, in a sentence.
+    pub problem: Option<Text>,
+    /// The answer so far, in a sentence that calls it provisional.
+    pub answer: Option<Text>,
 }
 
 /// A callback that receives a task's progress every few milliseconds. Returning a reason stops the task.

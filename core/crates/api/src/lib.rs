@@ -30,7 +30,7 @@ mod error;
 pub use error::Error;
 
 mod job;
-pub use job::{Checkpoint, Job, StopReason, TaskProgress, run_job};
+pub use job::{Checkpoint, Interim, Job, StopReason, TaskProgress, run_job};
 
 mod messages;
 

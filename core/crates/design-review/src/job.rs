@@ -1,7 +1,9 @@
 //! Runs a [`Review`] as a [`Job`].
 
 use locklab_api::compare::LockSelector;
-use locklab_api::{AdaptedScenario, Checkpoint, Error, Job, LoadedScenario, RunSpec, StopReason, TaskProgress};
+use locklab_api::{
+    AdaptedScenario, Checkpoint, Error, Interim, Job, LoadedScenario, RunSpec, StopReason, TaskProgress,
+};
 use locklab_compare::{FailureMode, Protection};
 use locklab_edits::System;
 use locklab_history::ClientStep;
@@ -9,8 +11,9 @@ use locklab_i18n::{Text, tr};
 use locklab_scenario::{Adaptation, ExecutionMode, IgnoredSetting};
 use serde::{Deserialize, Serialize};
 
-use crate::report::{Diagnosis, notice};
-use crate::{Alternative, Budget, Condition, DesignReport, MeasuredSystem, Review, Scope, Stage, Task, TaskResult};
+use crate::report::{Diagnosis, interim};
+use crate::review::{ProgressMeter, TOTAL_WORK};
+use crate::{Alternative, Budget, Condition, DesignReport, MeasuredSystem, Review, Scope, Task, TaskResult};
 
 /// The system to review, and the alternatives to compare it with.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,7 +30,7 @@ pub struct DesignRequest {
     pub budget: Budget,
 }
 
-/// A design review in progress. Its unit of work is a run.
+/// A design review in progress. Its unit of work is a millionth of its progress bar.
 #[derive(Debug)]
 pub struct DesignJob {
     review: Review,
@@ -38,8 +41,9 @@ pub struct DesignJob {
     /// What had to change for the lock under review.
     adaptations: Vec<Adaptation>,
     stopped: Option<StopReason>,
-    /// Whether the caller has been told what is wrong with the design.
-    is_diagnosis_taken: bool,
+    meter: ProgressMeter,
+    /// The work that each task of the current batch counts for.
+    work_per_task: u64,
 }
 
 impl DesignRequest {
@@ -94,13 +98,14 @@ impl DesignJob {
             ignored,
             adaptations,
             stopped: None,
-            is_diagnosis_taken: false,
+            meter: ProgressMeter::new(),
+            work_per_task: 0,
         })
     }
 
-    /// Like [`Job::take_notice`], but with a failing run, for a front end that can draw it.
-    pub fn take_diagnosis(&mut self) -> Option<Diagnosis> {
-        self.take_notice().and_then(|_| Diagnosis::new(&self.review))
+    /// Returns the [`Interim::problem`] with a failing run, for a front end that can draw it. This takes several runs.
+    pub fn diagnosis(&self) -> Option<Diagnosis> {
+        Diagnosis::new(&self.review)
     }
 }
 
@@ -110,17 +115,19 @@ impl Job for DesignJob {
     type Report = DesignReport;
 
     fn next_batch(&mut self) -> Vec<Task> {
-        if self.stopped.is_some() { Vec::new() } else { self.review.next_tasks() }
+        let tasks = if self.stopped.is_some() { Vec::new() } else { self.review.next_tasks() };
+        self.work_per_task = self.meter.start_batch(&self.review, tasks.len());
+        tasks
     }
 
     fn execute(&self, task: Task, checkpoint: Checkpoint<'_>) -> Self::Output {
         checkpoint(TaskProgress::new(0)).map_or(Ok(()), Err)?;
         let mut stopped = None;
-        let result = self.review.evaluate(task, &mut |effort| {
-            stopped = stopped.or_else(|| checkpoint(TaskProgress::new(effort.runs)));
+        let result = self.review.evaluate(task, &mut |_| {
+            stopped = stopped.or_else(|| checkpoint(TaskProgress::new(0)));
             stopped.is_some()
         });
-        stopped.map_or(Ok((task, result)), Err)
+        stopped.or_else(|| checkpoint(TaskProgress::new(self.work_per_task))).map_or(Ok((task, result)), Err)
     }
 
     fn record(&mut self, output: Self::Output) {
@@ -130,12 +137,12 @@ impl Job for DesignJob {
         }
     }
 
-    fn take_notice(&mut self) -> Option<Text> {
-        if self.is_diagnosis_taken || self.review.stage != Stage::Search {
-            return None;
-        }
-        self.is_diagnosis_taken = true;
-        notice(&self.review)
+    fn interim(&self) -> Option<Interim> {
+        Some(interim(&self.review, &self.meter))
+    }
+
+    fn total_work(&self) -> Option<u64> {
+        Some(TOTAL_WORK)
     }
 
     fn report(&self) -> Result<DesignReport, Error> {

@@ -31,19 +31,21 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
         let onclick = dispatch.reform(move |_| Action::Design(action.clone()));
         html! { <button type="button" {class} {onclick}>{ label }</button> }
     };
-    let (status, diagnosis) = (state.design_status(), state.design_diagnosis());
-    let (assumptions, summary) = match (&status, diagnosis) {
+    let (status, interim) = (state.design_status(), state.design_interim());
+    let diagnosis = interim.and_then(|interim| interim.diagnosis.as_ref());
+    let answer = interim.and_then(|interim| interim.answer.as_ref()).filter(|_| status.is_running());
+    let (assumptions, summary) = match (&status, answer.or(diagnosis.map(|page| &page.summary))) {
         (JobStatus::Done(page), _) => (page.assumptions.clone(), page.summary.in_language(language).to_owned()),
-        (_, Some(diagnosis)) => (Vec::new(), diagnosis.summary.in_language(language).to_owned()),
+        (_, Some(finding)) => (Vec::new(), finding.in_language(language).to_owned()),
         (_, None) => (Vec::new(), messages.design_review.to_owned()),
     };
-    let activity = if diagnosis.is_some() { messages.seeking_cure } else { messages.reviewing_design };
+    let activity = interim.map_or(messages.reviewing_design, |interim| interim.activity.in_language(language));
     let diagnosis = diagnosis.map(|page| article("diagnosis", &page.article, language)).unwrap_or_default();
     let (action, body) = match status {
         JobStatus::Idle => (Some(button("primary start", messages.start_review, DesignAction::Toggle)), diagnosis),
         JobStatus::Running(progress) => (
             Some(button("stop", messages.stop, DesignAction::Toggle)),
-            Html::from_iter([progress_bar(&progress, activity), diagnosis]),
+            Html::from_iter([progress_bar(&progress, activity), provisional(answer, language), diagnosis]),
         ),
         JobStatus::Failed(error) => (None, html! { <div role="alert">{ error_message(&error, language) }</div> }),
         JobStatus::Done(page) => {
@@ -84,14 +86,22 @@ pub fn review_choice(view: View, language: Language) -> Html {
     }
 }
 
-fn progress_bar(progress: &JobProgress, activity: &'static str) -> Html {
-    // Without a value, the browser shows an indeterminate bar.
-    let value = progress.total.map(|_| progress.work.to_string());
+fn progress_bar(progress: &JobProgress, activity: &str) -> Html {
     html! {
         <label aria-live="polite">
-            <progress {value} max={progress.total.map(|total| total.to_string())} />
+            <progress value={progress.work.to_string()} max={progress.total.map(|total| total.to_string())} />
             { " " }{ activity }
         </label>
+    }
+}
+
+fn provisional(answer: Option<&Text>, language: Language) -> Html {
+    html! {
+        <div role="status">
+            if let Some(answer) = answer {
+                <p class="provisional">{ with_code(answer.in_language(language)) }</p>
+            }
+        </div>
     }
 }
 

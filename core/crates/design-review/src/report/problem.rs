@@ -68,14 +68,6 @@ pub(super) fn problem(review: &Review, contrast: Option<&Contrast>, stated: &Sta
     paragraphs
 }
 
-/// Says what is wrong with the user's design, before a cure is known.
-pub(crate) fn notice(review: &Review) -> Option<Text> {
-    let current = &review.entries[0];
-    let mut risk = Risk::all(current, |finding| review.criteria.harm(finding)).into_iter().next()?;
-    risk.conditions.truncate(1);
-    Some(paragraph([risk.sentence(current), tr!("Looking for a cure.")]))
-}
-
 /// Returns the risk that `example` shows. A fault from the file is named after a failure mode like it, if there is one.
 fn risk_in(example: &Contrast, current: &ReviewedSystem) -> Risk {
     let mut harmful = current.findings.iter().filter(|it| it.has(example.harm)).map(|it| it.condition);

@@ -4,6 +4,8 @@
 //! them. The model checker then attacks the chosen design. A counterexample starts the choice again.
 
 mod choice;
+mod progress;
+pub(crate) use progress::{Phase, ProgressMeter, TOTAL_WORK};
 mod repairs;
 
 use locklab_checker::Harm;

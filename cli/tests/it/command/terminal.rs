@@ -1,0 +1,63 @@
+//! Commands whose stderr is a terminal, which is where they show their progress.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::process::{Child, Stdio};
+use std::thread;
+
+use rustix::fs::{Mode, OFlags};
+use rustix::process::{Pid, Signal, kill_process};
+use rustix::pty::{self, OpenptFlags};
+
+/// Runs `locklab`, sends SIGINT when it first shows progress, and returns its standard output.
+pub fn interrupted_output(arguments: &[&str]) -> String {
+    let (child, mut screen) = start(arguments);
+    screen.read_exact(&mut [0]).expect("locklab shows progress");
+    kill_process(Pid::from_child(&child), Signal::INT).expect("a running process");
+    // A full terminal would block the command.
+    thread::spawn(move || io::copy(&mut screen, &mut io::sink()));
+    let output = child.wait_with_output().expect("locklab exits");
+    let stdout = String::from_utf8(output.stdout).expect("stdout is UTF-8");
+    assert_eq!(output.status.code(), Some(1), "{arguments:?}: {stdout}");
+    stdout
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn only_a_terminal_gets_the_provisional_answer_of_a_review() {
+    let arguments =
+        ["review", "expiry/gc-pause", "--set", "lock.kind=none", "--set", "ruled_out=[]", "--only", "crash-holding"];
+    let (child, mut screen) = start(&arguments);
+    let reader = thread::spawn(move || {
+        let mut shown = Vec::new();
+        // Linux reports the end of a pseudoterminal as an error.
+        let _ = screen.read_to_end(&mut shown);
+        String::from_utf8(shown).expect("stderr is UTF-8")
+    });
+    let piped = super::locklab(&arguments);
+    assert_eq!(piped.stderr, "");
+    assert!(piped.stdout.starts_with("Recommendation") && !piped.stdout.contains("Provisional"), "{}", piped.stdout);
+
+    child.wait_with_output().expect("locklab exits");
+    let shown = reader.join().expect("the screen is read");
+    assert!(shown.contains("Provisional answer: use an atomic increment."), "{shown}");
+    let percentages: Vec<u32> = shown.split(' ').filter_map(|word| word.strip_suffix('%')?.parse().ok()).collect();
+    assert!(percentages.is_sorted() && matches!(percentages[..], [0, .., 10..100]), "{percentages:?}");
+}
+
+/// Starts `locklab`, and returns it with the screen of its stderr.
+fn start(arguments: &[&str]) -> (Child, File) {
+    let (screen, terminal) = open_terminal().expect("a pseudoterminal");
+    let child = super::command(arguments).env("TERM", "xterm").stdout(Stdio::piped()).stderr(terminal).spawn();
+    (child.expect("locklab starts"), screen)
+}
+
+/// Returns the reading and the writing end of a new pseudoterminal.
+fn open_terminal() -> io::Result<(File, File)> {
+    let screen = pty::openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY)?;
+    pty::grantpt(&screen)?;
+    pty::unlockpt(&screen)?;
+    let flags = OFlags::RDWR | OFlags::NOCTTY | OFlags::CLOEXEC;
+    let terminal = rustix::fs::open(pty::ptsname(&screen, Vec::new())?, flags, Mode::empty())?;
+    Ok((screen.into(), terminal.into()))
+}

@@ -1,0 +1,148 @@
+//! How far a review has come, and which design leads.
+//!
+//! The number of tasks is not known in advance. So each [`Phase`] gets a part of what is left of the progress bar, and
+//! divides it among its open tasks. Say that the confirmation starts at 40%. It gets 75% of the rest, up to 85%, and
+//! each of 15 attacks moves the bar by 3%. If one of them refutes the leader, the new search gets its part of the last
+//! 15%. The bar thus never goes backwards, and is never full.
+
+use super::{CURRENT, Review, Stage};
+use crate::rank::Rank;
+use crate::task::Depth;
+
+/// The length of the progress bar.
+pub(crate) const TOTAL_WORK: u64 = 1_000_000;
+
+/// Follows a review from batch to batch.
+#[derive(Debug)]
+pub(crate) struct ProgressMeter {
+    pub phase: Phase,
+    /// The entry that was chosen last, and its rank at that time.
+    leader: Option<(usize, Rank)>,
+    /// Where the bar is after the tasks that have been handed out.
+    position: u64,
+    phase_end: u64,
+    /// The number of tasks that have been handed out in this phase.
+    phase_tasks: usize,
+}
+
+/// What a review is doing, as its user sees it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Phase {
+    Diagnosis,
+    Search,
+    /// The model checker attacks the leader.
+    Confirmation,
+    /// Other designs are tested for the report. Their counterexamples can still refute the leader.
+    Alternatives,
+}
+
+impl ProgressMeter {
+    pub fn new() -> ProgressMeter {
+        let phase = Phase::Diagnosis;
+        ProgressMeter { phase, leader: None, position: 0, phase_end: phase.end(0), phase_tasks: 0 }
+    }
+
+    /// Returns the entry that will be recommended unless a further test refutes it.
+    pub fn leader(&self) -> Option<usize> {
+        self.leader.as_ref().map(|(index, _)| *index)
+    }
+
+    /// Notes that the review has handed out this many tasks. Returns how far each of them moves the bar.
+    pub fn start_batch(&mut self, review: &Review, tasks: usize) -> u64 {
+        self.update_leader(review);
+        let phase = self.phase_of(review);
+        if phase != self.phase {
+            (self.phase, self.phase_end, self.phase_tasks) = (phase, phase.end(self.position), 0);
+        }
+        self.phase_tasks += tasks;
+        let open_tasks = self.open_tasks(review).max(tasks).max(1);
+        let share = (self.phase_end - self.position) / open_tasks as u64;
+        self.position += share * tasks as u64;
+        share
+    }
+
+    /// A review drops its choice whenever that is due another test. It stays the leader unless its rank gets worse.
+    fn update_leader(&mut self, review: &Review) {
+        self.leader = match review.chosen {
+            Some(index) => Some((index, review.entries[index].rank.clone())),
+            None => self.leader.take().filter(|(index, rank)| review.entries[*index].rank == *rank),
+        };
+    }
+
+    fn phase_of(&self, review: &Review) -> Phase {
+        match self.leader() {
+            None if review.stage == Stage::Diagnosis => Phase::Diagnosis,
+            None => Phase::Search,
+            Some(leader) if review.is_confirmed(&review.entries[leader]) => Phase::Alternatives,
+            Some(_) => Phase::Confirmation,
+        }
+    }
+
+    /// Estimates the tasks that are left in this phase, including the current batch.
+    fn open_tasks(&self, review: &Review) -> usize {
+        let attacks = || review.open_attacks(&review.entries[self.leader().unwrap_or(CURRENT)]).len();
+        match self.phase {
+            Phase::Diagnosis => review.runs(CURRENT, Depth::Verdict).len() + attacks(),
+            Phase::Confirmation => attacks(),
+            // Any candidate may be the last. Expect the runs of one more design, and as many tasks again as so far.
+            Phase::Search | Phase::Alternatives => review.conditions.len() + self.phase_tasks,
+        }
+    }
+}
+
+impl Phase {
+    /// Returns the furthest that the bar gets in this phase, if that begins at `start`.
+    fn end(self, start: u64) -> u64 {
+        let percent_of_rest = match self {
+            Phase::Diagnosis => 10,
+            Phase::Search => 40,
+            Phase::Confirmation => 75,
+            Phase::Alternatives => 90,
+        };
+        start + (TOTAL_WORK - start) * percent_of_rest / 100
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use locklab_compare::FailureMode;
+    use locklab_edits::System;
+    use locklab_scenario::Scenario;
+
+    use super::*;
+    use crate::{Budget, MeasuredSystem, Scope};
+
+    fn run_batch(review: &mut Review, meter: &mut ProgressMeter) {
+        let tasks = review.next_tasks();
+        assert!(!tasks.is_empty());
+        assert!(meter.start_batch(review, tasks.len()) > 0 && meter.position < TOTAL_WORK);
+        tasks.into_iter().for_each(|task| review.record(task, review.evaluate(task, &mut |_| false)));
+    }
+
+    #[test]
+    fn a_refuted_leader_is_withdrawn_and_replaced_while_the_bar_moves_on() {
+        let text =
+            "title = 'T'\nlock.kind = 'none'\nclient = [{ name = 'A', work = '1s' }, { name = 'B', work = '1s' }]";
+        let scenario = Scenario::parse("design", text).unwrap();
+        let current = MeasuredSystem::new(System::new(scenario.clone(), scenario.lock.spec().unwrap())).unwrap();
+        let budget = Budget { states_per_fault: 100, ..Budget::default() };
+        let mut review = Review::new(current, Scope { only: vec![FailureMode::Pause], budget, ..Scope::default() });
+        let mut meter = ProgressMeter::new();
+        while meter.leader().is_none() {
+            run_batch(&mut review, &mut meter);
+        }
+        let first = meter.leader().unwrap();
+
+        // The run that has harmed the user's design stands in for a counterexample.
+        let (condition, trial) = (review.regressions[0].condition, review.regressions[0].trial.clone());
+        review.finding_mut(first, condition).add_harmful(&trial);
+        review.entries[first].update_rank(&review.criteria);
+        run_batch(&mut review, &mut meter);
+        assert_eq!((meter.leader(), meter.phase), (None, Phase::Search));
+
+        while meter.leader().is_none() {
+            run_batch(&mut review, &mut meter);
+        }
+        assert_ne!(meter.leader(), Some(first));
+    }
+}

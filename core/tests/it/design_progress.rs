@@ -1,0 +1,75 @@
+//! What a design review shows while it runs: its progress, and its provisional answer.
+
+use locklab_core::api::{Interim, Job, RunSpec};
+use locklab_core::compare::FailureMode;
+use locklab_core::design_review::{DesignJob, DesignReport, DesignRequest};
+use locklab_core::scenario::Scenario;
+
+use crate::design::scenario;
+use crate::design_search::design;
+
+/// A review as its user has seen it.
+struct Watched {
+    /// What was shown during each task, with the percentage after it.
+    frames: Vec<(Interim, u64)>,
+    report: DesignReport,
+}
+
+impl Watched {
+    /// Runs a review, and checks that each task moves the bar forward without filling it.
+    fn new(scenario: &Scenario, only: FailureMode) -> Watched {
+        let mut request = DesignRequest { only: vec![only], ..DesignRequest::new(RunSpec::from(scenario)) };
+        request.budget.states_per_fault = 600;
+        let mut job = DesignJob::new(&request).unwrap();
+        let (mut frames, mut done, total) = (Vec::new(), 0, job.total_work().unwrap());
+        loop {
+            let batch = job.next_batch();
+            if batch.is_empty() {
+                return Watched { frames, report: job.report().unwrap() };
+            }
+            assert_eq!(job.total_work(), Some(total));
+            let interim = job.interim().unwrap();
+            for task in batch {
+                let before = done;
+                job.record(job.execute(task, &mut |progress| {
+                    done += progress.work;
+                    None
+                }));
+                assert!(before < done && done < total, "from {before} to {done} in {interim:?}");
+                frames.push((interim.clone(), done * 100 / total));
+            }
+        }
+    }
+
+    /// Returns the provisional answers in order. An empty one stands for a time without any.
+    fn answers(&self) -> Vec<&str> {
+        let answers = self.frames.iter().map(|(interim, _)| interim.answer.as_ref().map_or("", |it| it.english()));
+        let mut answers = Vec::from_iter(answers);
+        answers.dedup();
+        answers
+    }
+}
+
+#[test]
+fn the_problem_and_then_the_answer_are_shown_before_the_confirmation() {
+    let watched = Watched::new(&scenario(""), FailureMode::Pause);
+    let (diagnosed, _) = watched.frames.iter().find(|(interim, _)| interim.problem.is_some()).unwrap();
+    assert!(diagnosed.problem.as_ref().unwrap().english().contains("can corrupt the"), "{diagnosed:?}");
+    assert_eq!(diagnosed.answer, None);
+
+    let answered = watched.frames.iter().position(|(interim, _)| interim.answer.is_some()).unwrap();
+    assert!(watched.frames[answered].0.activity.english().starts_with("Confirming"));
+    assert!(watched.frames[answered - 1].1 < 50);
+    assert!(watched.frames.last().unwrap().1 > 80);
+
+    let ["", answer] = watched.answers()[..] else { panic!("{:?}", watched.answers()) };
+    assert!(answer.contains(watched.report.recommendation.edits[0].advice.english()), "{answer}");
+}
+
+#[test]
+fn a_design_without_harm_is_not_called_safe_before_the_end() {
+    let sound = design("atomic", &["lock.kind=none ; resource.kind=ledger"]);
+    let watched = Watched::new(&sound, FailureMode::CrashHolding);
+    assert_eq!(watched.answers(), ["", "Provisional answer: no edit is recommended so far."]);
+    assert!(watched.frames.iter().all(|(interim, _)| interim.problem.is_none()));
+}
