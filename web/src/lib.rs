@@ -17,9 +17,9 @@ pub use state::{
     GameAction, Grade, ImportAction, Input, JobStatus, LaneFault, Layout, LayoutInput, LessonAction, LessonsState,
     LoadedRun, MAX_COMPARED, MAX_FILE_BYTES, MatrixAction, MatrixState, Mishap, Move, Panel, ParameterValue,
     PendingImport, Picture, PointerTarget, Position, Presentation, Program, Question, ReviewAction, ReviewState,
-    RunComparison, RunSource, Rung, Runner, RunnerAction, STORY, SavedSession, ScenarioParameter, SearchAction,
-    SearchState, Selection, Shelf, Showcase, ShownRun, Slide, SlideAction, SlideKind, Speed, Stage, State, StepEdit,
-    TRACK_LENGTH, Task, UndoHistory, View, Viewport, ViewportAction, Work,
+    RunComparison, RunSource, Rung, Runner, RunnerAction, STORY, SavedReviewKey, SavedSession, ScenarioParameter,
+    SearchAction, SearchState, Selection, Shelf, Showcase, ShownRun, Slide, SlideAction, SlideKind, Speed, Stage,
+    State, StepEdit, TRACK_LENGTH, Task, UndoHistory, View, Viewport, ViewportAction, Work,
 };
 pub use worker::MAX_STEPS;
 

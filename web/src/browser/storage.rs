@@ -1,4 +1,4 @@
-//! Preferences, the user's work, solved levels and the state of a presentation, in the browser's storage.
+//! Preferences, the user's work and its review, solved levels and a presentation's state, in the browser's storage.
 
 use std::collections::BTreeSet;
 
@@ -9,10 +9,19 @@ use locklab_core::i18n::Language;
 use locklab_core::view::svg::Theme;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use wasm_bindgen::prelude::wasm_bindgen;
 use web_sys::StorageEvent;
 
 use super::{listen, location};
-use crate::state::{SavedSession, Shelf, Stage, Work};
+use crate::state::{SavedReviewKey, SavedSession, Shelf, Stage, Work};
+use crate::worker::{DesignPage, JobRequest};
+
+#[wasm_bindgen]
+extern "C" {
+    /// Returns the hash of this module. `xtask/web-build` writes the function.
+    #[wasm_bindgen(js_name = moduleHash)]
+    fn module_hash() -> String;
+}
 
 const LANGUAGE_KEY: &str = "locklab.language";
 const THEME_KEY: &str = "locklab.theme";
@@ -20,6 +29,7 @@ const SOLVED_KEY: &str = "locklab.solved";
 const LESSON_KEY: &str = "locklab.lesson";
 const SESSION_KEY: &str = "locklab.session";
 const WORK_KEY: &str = "locklab.work";
+const REVIEW_KEY: &str = "locklab.review";
 const SHELF_KEY: &str = "locklab.shelf";
 
 /// Returns the scenario that the user last worked on.
@@ -107,6 +117,19 @@ pub fn save_session(session: &SavedSession) {
     }
 }
 
+/// Returns the design review that this tab finished last, if this build made it for this request.
+pub fn load_review(request: &JobRequest) -> Option<DesignPage> {
+    let Ok(Some(storage)) = window().session_storage() else { return None };
+    review_key(request).decode(&storage.get_item(REVIEW_KEY).ok().flatten()?)
+}
+
+/// Saves a finished design review for this tab only. It is large, and must not take the space of the user's work.
+pub fn save_review(request: &JobRequest, page: &DesignPage) {
+    if let Ok(Some(storage)) = window().session_storage() {
+        let _ = storage.set_item(REVIEW_KEY, &review_key(request).encode(page));
+    }
+}
+
 /// Publishes the current lesson and its [`Stage`], so that the teacher's notes in another window can follow.
 pub fn publish_lesson_position(position: (&str, Stage)) {
     save(LESSON_KEY, position);
@@ -121,6 +144,10 @@ pub fn on_lesson_position(handler: impl Fn(String, Stage) + 'static) -> EventLis
             handler(lesson, stage);
         }
     })
+}
+
+fn review_key(request: &JobRequest) -> SavedReviewKey {
+    SavedReviewKey { build: module_hash(), request: request.clone() }
 }
 
 fn load<T: DeserializeOwned>(key: &str) -> Option<T> {

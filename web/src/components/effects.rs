@@ -169,7 +169,7 @@ fn use_jobs(state: &State, dispatch: &Callback<Action>) {
     });
     use_job(state.search_job(), dispatch, |message| Action::Search(SearchAction::Worker(message)));
     use_job(state.review.job(), dispatch, |message| Action::Review(ReviewAction::Worker(message)));
-    use_job(state.design_job(), dispatch, |message| Action::Design(DesignAction::Worker(message)));
+    use_subscription(state.design_job(), dispatch, |job, dispatch| start_design_review(job.as_ref()?, &dispatch));
 
     // The matrix's job changes with every result. `use_job` would restart the worker each time, so use another key.
     let matrix = state.matrix.clone();
@@ -185,6 +185,22 @@ fn use_job(job: Option<JobRequest>, dispatch: &Callback<Action>, to_action: fn(W
     use_subscription(job, dispatch, move |job, dispatch| {
         job.as_ref().map(|job| worker::spawn(job, move |message| dispatch.emit(to_action(message))))
     });
+}
+
+/// Delivers the saved result of a design review, or else runs it in a worker and saves the result.
+fn start_design_review(job: &JobRequest, dispatch: &Callback<Action>) -> Option<worker::RunningJob> {
+    let deliver = dispatch.reform(|message| Action::Design(DesignAction::Worker(message)));
+    if let Some(page) = storage::load_review(job) {
+        deliver.emit(WorkerMessage::Design(page.into()));
+        return None;
+    }
+    let request = job.clone();
+    Some(worker::spawn(job, move |message| {
+        if let WorkerMessage::Design(page) = &message {
+            storage::save_review(&request, page);
+        }
+        deliver.emit(message);
+    }))
 }
 
 #[hook]

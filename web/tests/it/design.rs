@@ -2,7 +2,7 @@
 
 use locklab_core::design_review::{Budget, DesignRequest, Effort};
 use locklab_web::worker::{JobRequest, WorkerMessage};
-use locklab_web::{Action, DesignAction, FormEdit, State};
+use locklab_web::{Action, DesignAction, FormEdit, SavedReviewKey, State};
 
 use crate::form::{edit, filled_in};
 use crate::form_systems::quick_request;
@@ -77,5 +77,21 @@ fn slides_without_a_change_say_why_there_is_none() {
         (&passing, stopped, "Stopped early"),
     ] {
         assert_slides(&slides(state.clone(), request), &["Our design", reason, "What remains", reason]);
+    }
+}
+
+#[test]
+fn a_saved_review_is_shown_only_if_it_is_intact_and_for_this_request_and_build() {
+    let state = filled_in("spend", &[("update", "atomic")]);
+    let key = SavedReviewKey { build: "one".into(), request: JobRequest::Design(quick_request(&state)) };
+    let Some(WorkerMessage::Design(page)) = run_job(&key.request).pop() else { panic!("the review failed") };
+    let entry = key.encode(&page);
+    assert_eq!(key.decode(&entry).as_ref(), Some(&*page));
+
+    let request = JobRequest::Design(quick_request(&edit(&state, FormEdit::Answer("ttl", "30s".into()))));
+    assert_eq!(SavedReviewKey { request, ..key.clone() }.decode(&entry), None);
+    assert_eq!(SavedReviewKey { build: "two".into(), ..key.clone() }.decode(&entry), None);
+    for damaged in ["", "1 {}", &entry[..entry.len() - 1], &entry.replacen("stay", "stop", 1)] {
+        assert_eq!(key.decode(damaged), None);
     }
 }

@@ -11,9 +11,12 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::Context;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use brotli::enc::BrotliEncoderParams;
+use sha2::{Digest, Sha256};
 
-/// The glue, followed by `start.js`.
+/// The glue, followed by the module's hash and `start.js`.
 const SCRIPT: &str = "locklab.js";
 
 fn main() -> anyhow::Result<()> {
@@ -34,10 +37,16 @@ fn main() -> anyhow::Result<()> {
         .with_context(|| format!("failed to generate bindings for {}", wasm.display()))?;
     let site = Path::new(&folder);
     let (glue, start) = (site.join(SCRIPT), site.join("start.js"));
-    fs::write(&glue, [fs::read(&glue)?, fs::read(&start)?].concat())?;
+    fs::write(&glue, [fs::read(&glue)?, module_hash_script(site)?.into_bytes(), fs::read(&start)?].concat())?;
     fs::remove_file(start)?;
     compress_module(site).context("failed to compress the module")?;
     single_file::write(site).context("failed to build the single file")
+}
+
+/// Returns the function by which the page tells its own saved reviews from those of another build.
+fn module_hash_script(site: &Path) -> anyhow::Result<String> {
+    let hash = STANDARD.encode(Sha256::digest(fs::read(site.join("locklab_bg.wasm"))?));
+    Ok(format!("globalThis.moduleHash = () => \"{hash}\";\n"))
 }
 
 /// Writes a Brotli copy of the module, which is most of the download.

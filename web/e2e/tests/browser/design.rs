@@ -15,6 +15,8 @@ async fn recommendation(page: &Page<'_>) -> anyhow::Result<String> {
 
 #[test]
 fn the_readmes_question_is_answered_and_shared_in_eight_actions() -> anyhow::Result<()> {
+    const FORGET: &str = "localStorage.clear(); sessionStorage.clear(); return copied";
+    const FILL_STORAGE: &str = "Storage.prototype.setItem = () => { throw new DOMException('', 'QuotaExceededError') }";
     let report: Value = cli(&format!("review {ORDERS}"));
     for language in Language::ALL {
         visit(Appearance { language, ..Appearance::default() }, async |page| {
@@ -31,10 +33,16 @@ fn the_readmes_question_is_answered_and_shared_in_eight_actions() -> anyhow::Res
                     .await?;
             }
             page.click(".copy").await?;
-            let link: String = page.execute("localStorage.clear(); return copied", vec![]).await?.convert()?;
+            let link: String = page.execute(FORGET, vec![]).await?.convert()?;
             page.goto("about:blank").await?;
             page.goto(link).await?;
+            page.execute(WATCH, vec![]).await?;
+            page.execute(FILL_STORAGE, vec![]).await?;
             assert_eq!(recommendation(page).await?, report["recommendation"]["summary"][language.tag()]);
+            let answer = provisional_answer(page).await?;
+            let label = if language == Language::English { "Provisional answer" } else { "暂定结论" };
+            let edit = report["recommendation"]["edits"][0]["advice"][language.tag()].as_str().expect("an edit");
+            assert!(answer.starts_with(label) && answer.contains(&edit.replace('`', "")), "{answer}");
             assert_eq!(page.element("[name=pause]").await?.value().await?.as_deref(), Some("5s"));
             assert!(page.find_all(By::Css("textarea")).await?.is_empty());
             for appearance in Appearance::pairwise().into_iter().filter(|it| it.language == language) {
@@ -101,16 +109,40 @@ fn a_design_survives_experiments_other_locks_and_another_task() -> anyhow::Resul
     })
 }
 
+/// Records what the page shows of a review before its report.
+const WATCH: &str = "window.seen = { wasDiagnosed: false, answer: '', positions: [] };
+    new MutationObserver(() => {
+        const bar = document.querySelector('.design-result progress');
+        if (!bar) return;
+        seen.positions.push(bar.position);
+        seen.wasDiagnosed ||= !!document.querySelector('.diagnosis svg');
+        seen.answer = document.querySelector('.provisional')?.textContent ?? '';
+    }).observe(document.body, { childList: true, attributes: true, subtree: true })";
+
+/// Checks what [`WATCH`] has recorded of a finished review, and returns the last provisional answer.
+async fn provisional_answer(page: &Page<'_>) -> anyhow::Result<String> {
+    let seen: Value = page.execute("return seen", vec![]).await?.convert()?;
+    assert_eq!(seen["wasDiagnosed"], true);
+    let positions: Vec<f64> = serde_json::from_value(seen["positions"].clone())?;
+    assert!(positions.is_sorted() && positions.first() < positions.last(), "{positions:?}");
+    assert!(positions.iter().all(|position| (0.0..1.0).contains(position)), "{positions:?}");
+    assert!(page.find_all(By::Css(".provisional, .design-result progress")).await?.is_empty());
+    Ok(serde_json::from_value(seen["answer"].clone())?)
+}
+
+/// Reloads the page, and returns whether it runs the review again.
+async fn reviews_again_after_reload(page: &Page<'_>) -> anyhow::Result<bool> {
+    page.refresh().await?;
+    page.element(".recommendation, .design-result progress[max]").await?;
+    Ok(page.find_all(By::Css(".recommendation")).await?.is_empty())
+}
+
 #[test]
-fn a_system_is_entered_diagnosed_and_presented() -> anyhow::Result<()> {
-    const WATCH: &str = "new MutationObserver(() => window.wasDiagnosed ||= \
-        !!document.querySelector('.design-result:has(progress) .diagnosis svg'))\
-        .observe(document.body, { childList: true, subtree: true })";
+fn a_system_is_entered_reviewed_reloaded_and_presented() -> anyhow::Result<()> {
     const FITS: &str = "const slide = document.activeElement; return slide.scrollHeight <= slide.clientHeight";
     let (right, escape) = ("\u{e014}", "\u{e00c}");
     visit(Appearance::default(), async |page| {
         page.open("#design").await?;
-        page.execute(WATCH, vec![]).await?;
         page.choose("lock", "redisson").await?;
         page.choose("has_lease", "true").await?;
         page.click("[name=add-step] [value=call]").await?;
@@ -118,7 +150,15 @@ fn a_system_is_entered_diagnosed_and_presented() -> anyhow::Result<()> {
         page.click(".form-steps li:nth-child(4) .remove-step").await?;
         page.element("[name=has_call][data-value=false]").await?;
         assert!(recommendation(page).await?.contains("conditional update"));
-        assert!(page.execute("return wasDiagnosed", vec![]).await?.convert::<bool>()?);
+
+        assert!(!reviews_again_after_reload(page).await?);
+        let spy = "const create = URL.createObjectURL; URL.createObjectURL = (blob) => create(window.saved = blob)";
+        page.execute(spy, vec![]).await?;
+        for file in ["design-review.html", "design-review.md"] {
+            page.click(&format!("[data-file='{file}']")).await?;
+            let saved: String = page.execute("return saved.text()", vec![]).await?.convert()?;
+            assert!(saved.contains("conditional update"), "{file}");
+        }
 
         page.click("#present-review").await?;
         for heading in ["Our design", "What goes wrong", "What to change", "The same test", "What remains", "decision"]
@@ -131,6 +171,10 @@ fn a_system_is_entered_diagnosed_and_presented() -> anyhow::Result<()> {
         }
         page.element("#review-slide:focus").await?.send_keys(escape).await?;
         page.element("#present-review:focus").await?;
+
+        let damage = "sessionStorage['locklab.review'] = sessionStorage['locklab.review'].replace('update', 'delete')";
+        page.execute(damage, vec![]).await?;
+        assert!(reviews_again_after_reload(page).await?);
         page.ensure_clean_console().await
     })
 }
