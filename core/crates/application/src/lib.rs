@@ -31,6 +31,7 @@ mod state_hash;
 mod steps;
 mod timers;
 mod transaction;
+mod unreliable;
 mod work;
 mod worker;
 
@@ -40,4 +41,5 @@ pub use progress::Progress;
 pub use requests::{Requests, Series, StepRequest};
 pub use retry::{Retry, RetryLimit, Undo};
 pub use state_hash::RequestAge;
+pub use unreliable::Delay;
 pub use worker::Worker;

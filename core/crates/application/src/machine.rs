@@ -4,6 +4,7 @@
 //! from three sources, each only when those before it have none: the queue, the lock clients, and the next step. So a
 //! history has `Acquired` and `Entered` before the step that follows `lock`.
 
+use locklab_history::choices::ChoiceKind;
 use locklab_history::time::LocalTime;
 use locklab_history::wire::RequestId;
 use locklab_history::{ClientEvent, LossReason};
@@ -108,7 +109,8 @@ impl<L: LockClient> Worker<L> {
             }
             Output::Choose { label, count } => {
                 self.choosing = Some(slot);
-                Some(WorkerOutput::Choose { label, count })
+                let is_irrelevant = label == ChoiceKind::LockAnswer && self.is_at_first_lock();
+                Some(WorkerOutput::Choose { label, count: if is_irrelevant { 1 } else { count } })
             }
             Output::Wait { until } => {
                 self.slots[slot].until = until;

@@ -32,6 +32,7 @@ impl<L: LockClient> Worker<L> {
         } else {
             self.execute(step, now);
         }
+        self.let_locks_report_loss(now);
     }
 
     fn execute(&mut self, step: ClientStep, now: LocalTime) {

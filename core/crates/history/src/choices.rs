@@ -27,6 +27,8 @@ pub enum ChoiceKind {
     Jitter,
     /// The node that a client contacts first.
     NodeOrder,
+    /// The answer of a lock whose service may fail in any way. 0 is success.
+    LockAnswer,
     /// The fault that a search injects at this point, if any.
     Fault,
     /// When a fault ends or a client starts in a search, as an index into the times that the search tries.

@@ -64,7 +64,7 @@ fn scale_retries(settings: &mut LockSettings, lock: &LockSpec) {
     let ttl = settings.ttl;
     // The TTL that the default delays suit. Where it equals `ttl`, they stay as they are.
     let source_ttl = match lock.category {
-        LockCategory::Algorithm | LockCategory::Program => lock.defaults.ttl,
+        LockCategory::Algorithm | LockCategory::Program | LockCategory::Unreliable => lock.defaults.ttl,
         LockCategory::Preset => ttl.min(lock.defaults.ttl).max(SHORTEST_UNSCALED_TTL),
     };
     settings.retry = scale(settings.retry, source_ttl, ttl);

@@ -150,6 +150,12 @@ pub trait LockClient {
         None
     }
 
+    /// Returns whether the client also wants an [`Input::Timer`] before and during each step of its holder, as a chance to
+    /// report a loss.
+    fn wakes_at_each_step(&self) -> bool {
+        false
+    }
+
     /// Returns whether the client has a capability.
     fn supports(&self, capability: Capability) -> bool {
         matches!(capability, Capability::Threads | Capability::Watchdog)

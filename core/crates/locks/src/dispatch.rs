@@ -12,6 +12,7 @@ use super::kubernetes::KubernetesLock;
 use super::machine::{Context, HashOrigin, Instant, RelativeHasher, Response, StateMachine, WallTime};
 use super::redisson::{MultiLock, Redisson};
 use super::redlock::Redlock;
+use super::unreliable::UnreliableLock;
 use super::zookeeper::ZooKeeperLock;
 use super::{Capability, Input, LockClient, Output};
 
@@ -52,7 +53,7 @@ macro_rules! machines {
     };
 }
 
-machines!(Interpreter, Redlock, Redisson, MultiLock, ZooKeeperLock, EtcdLock, KubernetesLock);
+machines!(Interpreter, Redlock, Redisson, MultiLock, ZooKeeperLock, EtcdLock, KubernetesLock, UnreliableLock);
 
 impl AnyLockClient {
     pub(super) fn new(machine: impl Into<Machine>) -> AnyLockClient {
@@ -154,6 +155,10 @@ impl LockClient for AnyLockClient {
 
     fn owner_token(&self) -> Option<Arc<str>> {
         self.machine.as_dyn().owner_token()
+    }
+
+    fn wakes_at_each_step(&self) -> bool {
+        self.machine.as_dyn().wakes_at_each_step()
     }
 
     fn supports(&self, capability: Capability) -> bool {

@@ -38,6 +38,7 @@ mod spec;
 mod tables;
 #[cfg(test)]
 mod test_support;
+mod unreliable;
 mod zookeeper;
 
 pub use client::{Capability, Input, LockClient, LockRequestId, Output};
@@ -54,5 +55,6 @@ pub use params::{Identity, LockParameter, MAX_TTL, Params, TokenFormat};
 pub use registry::{Library, Preset, PresetOverride, UNCHECKED_MODELS, UnknownLock, all_specs, find, lookup, preset};
 pub use spec::{Defaults, Implementation, LockCategory, LockOrigin, LockSpec, ServerRequirement};
 pub use tables::tables;
+pub use unreliable::Unreliability;
 
 locklab_i18n::translations!();

@@ -75,6 +75,8 @@ pub enum LockCategory {
     Preset,
     /// The stand-in for a real program. See [`LockSpec::program`].
     Program,
+    /// The stand-in for a lock whose service fails. See [`LockSpec::unreliable`].
+    Unreliable,
 }
 
 /// The servers that a lock runs on.

@@ -68,6 +68,11 @@ pub trait StateMachine {
         matches!(capability, Capability::Threads | Capability::Watchdog)
     }
 
+    /// See [`LockClient::wakes_at_each_step`](super::LockClient::wakes_at_each_step).
+    fn wakes_at_each_step(&self) -> bool {
+        false
+    }
+
     /// See [`LockClient::owner_token`](super::LockClient::owner_token).
     fn owner_token(&self) -> Option<Arc<str>> {
         None

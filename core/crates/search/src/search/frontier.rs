@@ -94,6 +94,7 @@ impl BranchKind {
             ChoiceKind::Reorder => BranchKind::Reorder,
             ChoiceKind::Arrival => BranchKind::Arrival,
             ChoiceKind::NodeOrder
+            | ChoiceKind::LockAnswer
             | ChoiceKind::Delay
             | ChoiceKind::Jitter
             | ChoiceKind::Loss
