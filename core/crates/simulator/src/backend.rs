@@ -13,7 +13,7 @@ use locklab_history::KeyChange;
 
 use super::FailoverStep;
 use super::ProgramView;
-use locklab_application::{WorkerInput, WorkerOutput};
+use locklab_application::{Delay, WorkerInput, WorkerOutput};
 use locklab_history::time::{EPOCH, LocalClock, LocalTime, Span, Time};
 use locklab_history::wire::{ClientId, Command, NodeId, Record, Records, Reply};
 pub use locklab_servers::Delivery;
@@ -60,6 +60,11 @@ pub trait Backend {
     /// if it is not busy or the backend cannot determine this.
     fn busy_until(&self, _client: ClientId) -> Option<i64> {
         None
+    }
+
+    /// See [`Worker::delay_of_answer`](locklab_application::Worker::delay_of_answer).
+    fn delay_of_answer(&self, _client: ClientId) -> Delay {
+        Delay::Significant
     }
 
     /// Returns whether the clients are the user's own programs, which have timers and so also act without an input.

@@ -110,8 +110,12 @@ impl<B: Backend, S: Sink> World<B, S> {
                     self.track_client_event(client, &event);
                     // Only a search's adversary, which chooses its own faults, needs the injection point.
                     let point = self.adversary.is_some().then(|| InjectionPoint::after(client, &event));
+                    let may_be_late = self.may_be_late(client, &event);
                     self.emit(|| EventKind::Client { client, event });
                     self.inject_at(point.unwrap_or(InjectionPoint::None))?;
+                    if may_be_late {
+                        self.choose_late_answer(client)?;
+                    }
                 }
                 Ok(WorkerOutput::Choose { label, count }) => {
                     input = Some(WorkerInput::Chosen(self.choices.choose(label, count)));

@@ -8,7 +8,7 @@ use std::hash::Hasher;
 use std::sync::Arc;
 
 use educe::Educe;
-use locklab_application::{RequestAge, Worker, WorkerInput, WorkerOutput};
+use locklab_application::{Delay, RequestAge, Worker, WorkerInput, WorkerOutput};
 use locklab_history::time::{LocalClock, LocalTime, Time};
 use locklab_history::wire::{ClientId, Command, NodeId, Records, Reply, RequestId};
 use locklab_history::{ClientEvent, InvalidValue, KeyChange, LockEvent};
@@ -217,6 +217,10 @@ impl Backend for Model {
 
     fn busy_until(&self, client: ClientId) -> Option<i64> {
         self.workers[usize::from(client.0)].busy_until()
+    }
+
+    fn delay_of_answer(&self, client: ClientId) -> Delay {
+        self.workers[usize::from(client.0)].delay_of_answer()
     }
 
     fn execute(&mut self, call: ServerCall<'_>) -> Result<Executed, Infallible> {

@@ -149,6 +149,7 @@ impl<S: Sink> World<Model, S> {
             last_event_at: _,
             // Constant during a search.
             durations: _,
+            chooses_starts: _,
             wall_clocks_observable: _,
             // The path to this state. Faults that have not started yet are hashed with the queue.
             injected: _,
@@ -164,7 +165,9 @@ impl<S: Sink> World<Model, S> {
         for ActiveFault { index: _, end, window } in active {
             let window =
                 window.map(|EndWindow { from, to, earliest_start: _ }| (from.since(self.now), to.since(self.now)));
+            std::mem::discriminant(end).hash(hasher);
             match *end {
+                FaultEnd::LateAnswer(client) => client.hash(hasher),
                 FaultEnd::Recovery(recovery) => (recovery, window).hash(hasher),
                 FaultEnd::Delivery(DelayedMessage { client, request }) => {
                     (client, self.backend.request_age(client, request), window).hash(hasher)

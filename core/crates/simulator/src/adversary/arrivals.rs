@@ -27,7 +27,9 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// `profile` must be measured with [`Plan::with_simultaneous_starts`], so that the runs with free arrival do not
     /// depend on the scenario's start times.
     pub fn allow_free_arrivals(&mut self, profile: TimingProfile) {
-        self.adversary.as_mut().expect("an adversary is attached").arrivals.offer = Some(profile);
+        let adversary = self.adversary.as_mut().expect("an adversary is attached");
+        adversary.arrivals.offer = Some(profile);
+        adversary.chooses_starts = true;
     }
 
     /// Returns the chosen start time of each client's process, or `fallback` for a process that is still absent. The

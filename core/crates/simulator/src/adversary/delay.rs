@@ -41,11 +41,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         };
         let window =
             EndWindow { from: normal_arrival + Span(1), to: normal_arrival + by, earliest_start: normal_arrival };
-        adversary.active.push(ActiveFault {
-            index: index as u8,
-            end: FaultEnd::Delivery(delayed),
-            window: Some(window),
-        });
+        adversary.active.push(ActiveFault { index, end: FaultEnd::Delivery(delayed), window: Some(window) });
         Time::NEVER
     }
 
@@ -63,11 +59,9 @@ impl<B: Backend, S: Sink> World<B, S> {
     ///
     /// A session (a connection with state, as to a database) keeps its messages in order. The messages behind the
     /// delayed one were therefore parked too, and are released with it, up to the next message with its own delay.
-    pub(crate) fn deliver_delayed(&mut self, fault_index: u8, delayed: DelayedMessage, at: Time, by: Span) {
+    pub(crate) fn deliver_delayed(&mut self, fault_index: usize, delayed: DelayedMessage, at: Time, by: Span) {
         let Some(adversary) = &mut self.adversary else { return };
-        if let FaultKind::Message { fault, .. } =
-            &mut Arc::make_mut(&mut adversary.injected)[usize::from(fault_index)].kind
-        {
+        if let FaultKind::Message { fault, .. } = &mut Arc::make_mut(&mut adversary.injected)[fault_index].kind {
             *fault = MessageFault::Delayed(by);
         }
         let still_delayed = self.delayed_requests(delayed.client);

@@ -45,6 +45,7 @@ mod candidates;
 mod delay;
 mod durations;
 mod footprint;
+mod late_answer;
 mod partial_order;
 mod polling;
 mod profiling;
@@ -132,6 +133,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             polls: PollCounts::default(),
             last_dispatch: None,
             last_race: None,
+            chooses_starts: false,
             wall_clocks_observable: self.plan.wall_clocks_observable(),
             footprint: Footprint::default(),
             last_machine: None,
@@ -331,7 +333,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             });
             fault.ends = window.map(|window| window.to);
             adversary.active.push(ActiveFault {
-                index: adversary.injected.len() as u8,
+                index: adversary.injected.len(),
                 end: FaultEnd::Recovery(recovery),
                 window,
             });
@@ -407,6 +409,10 @@ impl<B: Backend, S: Sink> World<B, S> {
             let at = if is_start_of_run { self.now } else { self.now + AFTER_LAST_EVENT };
             self.choose_arrivals(&[at], true);
         }
+        // Nor must it end while a lock owes an answer.
+        if self.queue.next_time().is_none() {
+            self.deliver_late_answer();
+        }
     }
 
     /// Chooses the arrivals and the ends of faults up to `latest`, among `times`.
@@ -426,7 +432,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     fn choose_end_times(&mut self, end_times: &[Time], latest: Time) {
         let mut position = 0;
         while let Some(active) = self.adversary.as_ref().and_then(|adversary| adversary.active.get(position).copied()) {
-            let started = self.injected_faults()[usize::from(active.index)].at;
+            let started = self.injected_faults()[active.index].at;
             let bounded = active.window.map(|window| window.candidates(self.now, latest, end_times));
             let (ends, must_end) =
                 bounded.as_ref().map_or((end_times, false), |(ends, must_end)| (&ends[..], *must_end));
@@ -435,29 +441,33 @@ impl<B: Backend, S: Sink> World<B, S> {
             // Unless the fault must end, choice 0 keeps it active.
             let count = ends().count() as u32 + u32::from(!must_end);
             let chosen = self.choices.choose(ChoiceKind::Duration, count) as usize + usize::from(must_end);
-            let Some(at) = chosen.checked_sub(1).and_then(|index| ends().nth(index).copied()) else {
-                position += 1;
-                continue;
-            };
-            let adversary = self.adversary.as_mut().expect("active faults imply an adversary");
-            adversary.active.remove(position);
-            match (active.end, active.window) {
-                (FaultEnd::Recovery(recovery), window) => {
-                    let fault = &mut Arc::make_mut(&mut adversary.injected)[usize::from(active.index)];
-                    fault.ends = Some(at);
-                    if let Some(EndWindow { to, earliest_start, .. }) = window {
-                        // Now that the end is known, move the start as far back as the maximum duration allows.
-                        let max_duration = to.since(fault.at);
-                        fault.at = (at - max_duration).max(earliest_start);
-                    }
-                    self.queue.push(at, Rank::FAULT, Pending::Recovery(recovery));
-                }
-                (FaultEnd::Delivery(message), window) => {
-                    let normal_arrival = window.map_or(at, |window| window.earliest_start);
-                    self.deliver_delayed(active.index, message, at, at.since(normal_arrival));
-                }
+            match chosen.checked_sub(1).and_then(|index| ends().nth(index)) {
+                Some(at) => self.end_fault(position, *at),
+                None => position += 1,
             }
         }
+    }
+
+    /// Schedules the end of the active fault that has this position.
+    fn end_fault(&mut self, position: usize, at: Time) {
+        let adversary = self.adversary.as_mut().expect("active faults imply an adversary");
+        let ActiveFault { index, end, window } = adversary.active.remove(position);
+        let recovery = match end {
+            FaultEnd::Recovery(recovery) => recovery,
+            FaultEnd::LateAnswer(client) => Recovery::Resume(client),
+            FaultEnd::Delivery(message) => {
+                let normal_arrival = window.map_or(at, |window| window.earliest_start);
+                return self.deliver_delayed(index, message, at, at.since(normal_arrival));
+            }
+        };
+        let fault = &mut Arc::make_mut(&mut adversary.injected)[index];
+        fault.ends = Some(at);
+        if let Some(EndWindow { to, earliest_start, .. }) = window {
+            // Now that the end is known, move the start as far back as the maximum duration allows.
+            let max_duration = to.since(fault.at);
+            fault.at = (at - max_duration).max(earliest_start);
+        }
+        self.queue.push(at, Rank::FAULT, Pending::Recovery(recovery));
     }
 }
 

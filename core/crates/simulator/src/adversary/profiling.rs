@@ -104,7 +104,10 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// may, except the pause of another client.
     fn may_be_delayed(&self, client: ClientId) -> bool {
         let mut faults = self.adversary.iter().flat_map(|adversary| &adversary.active);
-        let pauses_another = |end| matches!(end, FaultEnd::Recovery(Recovery::Resume(paused)) if paused != client);
+        let pauses_another = |end| match end {
+            FaultEnd::Recovery(Recovery::Resume(paused)) | FaultEnd::LateAnswer(paused) => paused != client,
+            FaultEnd::Recovery(_) | FaultEnd::Delivery(_) => false,
+        };
         self.is_absent(client) || faults.any(|fault| !pauses_another(fault.end))
     }
 

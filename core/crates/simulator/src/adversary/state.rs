@@ -54,6 +54,8 @@ pub(crate) struct Adversary {
     /// Equal to `last_dispatch` if several machines had events at that time (a *race*), and otherwise `None`. The last
     /// event of a race has no rival left in the queue, so only this field shows that it was in one.
     pub last_race: Option<Time>,
+    /// Whether the search has runs with [free arrival](super::arrivals).
+    pub chooses_starts: bool,
     /// Caches [`Plan::wall_clocks_observable`](crate::Plan::wall_clocks_observable).
     pub wall_clocks_observable: bool,
     /// What the current or last [search step](crate::World::search_step) touched, which tells whether it commutes with
@@ -78,7 +80,7 @@ impl Adversary {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ActiveFault {
     /// An index into [`Adversary::injected`].
-    pub index: u8,
+    pub index: usize,
     pub end: FaultEnd,
     /// The allowed end times, or `None` if the duration is unbounded.
     pub window: Option<EndWindow>,
@@ -91,6 +93,8 @@ pub(crate) enum FaultEnd {
     Recovery(Recovery),
     /// Let a delayed message reach its receiver.
     Delivery(DelayedMessage),
+    /// Let a client go on with the [late answer](super::late_answer) of its lock.
+    LateAnswer(ClientId),
 }
 
 /// Identifies a delayed request, or the delayed reply to that request.
