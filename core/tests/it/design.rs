@@ -10,7 +10,7 @@ use locklab_core::scenario::{Scenario, format_faults};
 use locklab_core::simulator::Plan;
 use locklab_core::{ReplayCode, find_lock};
 
-const ORDERS: &str = include_str!("../../../docs/examples/orders.toml");
+pub const ORDERS: &str = include_str!("../../../docs/examples/orders.toml");
 
 /// Returns a scenario with two clients that work for 2 s. `settings` are overrides, separated by " ; ".
 pub fn scenario(settings: &str) -> Scenario {

@@ -1,14 +1,14 @@
 //! The advice of a design review for the common tasks, and for designs whose advice was once refuted.
 
-use locklab_core::api::RunSpec;
+use locklab_core::api::{RunSpec, ScenarioSource};
 use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{
-    Budget, Condition, DesignRequest, Effort, MeasuredSystem, RecommendationKind, review_design,
+    Budget, Condition, DesignReport, DesignRequest, MeasuredSystem, RecommendationKind, review_design,
 };
 use locklab_core::edits::{DesignChange, LockRepair, Options};
 use locklab_core::scenario::{Scenario, Starter};
 
-use crate::design::scenario;
+use crate::design::{ORDERS, scenario};
 use crate::design_search::{assert_edits, best_under, design, file, review, system, with_crash};
 
 fn assert_files(cases: &[(&str, &str)]) {
@@ -21,8 +21,8 @@ fn request(scenario: &Scenario, only: FailureMode) -> DesignRequest {
 
 #[test]
 #[ignore = "slow; run by cargo xtask test --all"]
-fn each_starter_gets_its_cure() {
-    assert_edits(Starter::all().map(|starter| {
+fn each_starter_gets_its_cure_and_a_complete_search() {
+    for starter in Starter::all() {
         let cure = match starter.name {
             "run-alone" => "renew (risk)",
             "pending-item" => "call-key",
@@ -35,8 +35,26 @@ fn each_starter_gets_its_cure() {
             "token-refresh" => "renew (risk)",
             other => panic!("what is the cure for {other}?"),
         };
-        (starter.harmful.scenario(), cure)
-    }));
+        let report = complete_review(RunSpec::from(&starter.harmful.scenario()));
+        let edits = Vec::from_iter(report.recommendation.edits.iter().map(|edit| &*edit.id));
+        assert_eq!(edits.join(" ") + if report.recommendation.passes { "" } else { " (risk)" }, cure);
+    }
+}
+
+/// The counts are the same on every machine, so a slowdown shows here. They have about a tenth to spare.
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn the_review_in_the_readme_is_complete_within_its_steps() {
+    let effort = complete_review(RunSpec::new(ScenarioSource::new("orders", ORDERS))).effort;
+    assert!(effort.steps <= 1 && effort.runs <= 1, "{effort:?}");
+}
+
+/// Reviews a design with the default budget, which must suffice.
+fn complete_review(spec: RunSpec) -> DesignReport {
+    let report = review_design(&DesignRequest::new(spec)).unwrap();
+    let coverage = report.recommendation.remaining.last().unwrap().english();
+    assert!(coverage.contains("is complete for"), "{}: {coverage}", report.title.english());
+    report
 }
 
 #[test]
@@ -107,17 +125,22 @@ fn the_model_checker_refutes_what_the_ordinary_runs_pass() {
 #[test]
 fn a_search_that_is_cut_short_leaves_the_pass_standing_and_says_so() {
     let mut request = request(&design("atomic", &["lock.kind=none ; resource.kind=ledger"]), FailureMode::CrashHolding);
-    for (states, is_cut_short) in [(0, true), (10_000, false)] {
+    for (states, coverage) in [
+        (0, "was cut short, even without a fault"),
+        (300, "but was cut short for a client crash."),
+        (10_000, "is complete for two requests and one of the selected faults"),
+    ] {
         request.budget.states_per_fault = states;
         let report = review_design(&request).unwrap();
         assert!(report.passed());
-        assert_eq!(format!("{:?}", report.recommendation.remaining).contains("Not every timing"), is_cut_short);
+        let said = report.recommendation.remaining.last().unwrap().english();
+        assert!(said.contains(coverage), "{said}");
     }
 }
 
 #[test]
 fn a_review_ends_with_its_budget() {
-    let budget = Budget { total: Effort { runs: 1, states: 1 }, ..Budget::default() };
+    let budget = Budget { runs: 1, ..Budget::default() };
     let report =
         review_design(&DesignRequest { budget, ..request(&scenario("guard=version"), FailureMode::Pause) }).unwrap();
     assert!(!report.passed() && !report.is_complete && report.recommendation.action == RecommendationKind::Undecided);

@@ -4,7 +4,7 @@ use std::panic::catch_unwind;
 
 use locklab_core::api::{self, RunSpec, ScenarioSource};
 use locklab_core::compare::FailureMode;
-use locklab_core::design_review::{Budget, DesignRequest, Effort, review_design};
+use locklab_core::design_review::{Budget, DesignRequest, review_design};
 use locklab_core::edits::DesignChange;
 use locklab_core::scenario::{Scenario, set};
 use locklab_core::view::document::Document;
@@ -29,7 +29,7 @@ fn run(text: &str) {
 
 /// Writes the report of a review that ends after this many runs. It may decline a file, as when nothing is updated.
 fn review(text: &str, runs: u64) {
-    let budget = Budget { total: Effort { runs, states: 2_000 }, states_per_fault: 100 };
+    let budget = Budget { runs, states: 2_000, states_per_fault: 100 };
     let request = DesignRequest { only: vec![FailureMode::CrashHolding], budget, ..DesignRequest::new(spec(text)) };
     if let Ok(review) = review_design(&request) {
         Document::build(|doc| review.write(doc));

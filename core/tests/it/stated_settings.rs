@@ -3,7 +3,7 @@
 use locklab_core::api::explore::{ExploreRequest, explore};
 use locklab_core::api::{RunSpec, ScenarioSource};
 use locklab_core::checker::{Property, RunVerdict, check};
-use locklab_core::design_review::{Budget, DesignReport, DesignRequest, Effort, review_design};
+use locklab_core::design_review::{Budget, DesignReport, DesignRequest, review_design};
 use locklab_core::scenario::{set, step_names};
 use locklab_core::search::Arrivals;
 use locklab_core::time::Span;
@@ -63,8 +63,7 @@ fn wait_reaches_a_client_that_has_its_own() {
 /// The description of a system needs no test, so the review gets no budget.
 fn untested_review(text: &str) -> DesignReport {
     let request = DesignRequest::new(RunSpec::new(ScenarioSource::new("defaults", text)));
-    review_design(&DesignRequest { budget: Budget { total: Effort::default(), states_per_fault: 0 }, ..request })
-        .unwrap()
+    review_design(&DesignRequest { budget: Budget { runs: 0, states: 0, states_per_fault: 0 }, ..request }).unwrap()
 }
 
 fn understood(report: &DesignReport) -> String {

@@ -1,6 +1,6 @@
 //! How the page shows a design review.
 
-use locklab_core::design_review::{Budget, DesignRequest, Effort};
+use locklab_core::design_review::{Budget, DesignRequest};
 use locklab_web::worker::{JobRequest, WorkerMessage};
 use locklab_web::{Action, DesignAction, FormEdit, SavedReviewKey, State};
 
@@ -67,10 +67,7 @@ fn slides_lead_from_the_design_to_the_decision() {
 fn slides_without_a_change_say_why_there_is_none() {
     let passing = filled_in("spend", &[("update", "atomic")]);
     let incurable = filled_in("run-alone", &[("lock.kind", "watchdog")]);
-    let stopped = DesignRequest {
-        budget: Budget { total: Effort { runs: 1, states: 1 }, ..Budget::default() },
-        ..quick_request(&passing)
-    };
+    let stopped = DesignRequest { budget: Budget { runs: 1, ..Budget::default() }, ..quick_request(&passing) };
     for (state, request, reason) in [
         (&passing, quick_request(&passing), "Recommendation: stay"),
         (&incurable, quick_request(&incurable), "but a long pause can"),

@@ -7,10 +7,11 @@ use locklab_edits::{Cost, Options, System};
 use locklab_i18n::Text;
 use locklab_scenario::Topology;
 
+use super::attack::Attack;
 use super::condition::Group;
-use super::model_check::{Attack, violates};
+use super::model_check::violates;
 use super::rank::{Harms, Rank};
-use super::{Condition, ConditionResult, Criteria, MeasuredSystem, Throughput};
+use super::{Condition, ConditionResult, Criteria, LockNeed, MeasuredSystem, Throughput};
 
 /// A design with its results.
 #[derive(Debug)]
@@ -34,6 +35,10 @@ pub struct ReviewedSystem {
     pub(super) withstood: Vec<Attack>,
     /// The conditions of those that were cut short.
     pub cut_short: Vec<Condition>,
+    /// Whether it needs its lock, once that has been asked.
+    pub lock_need: Option<LockNeed>,
+    /// The conditions that had to be searched with the real lock, although a failure of the lock alone does no harm.
+    pub(super) needs_lock_under: Vec<Condition>,
     /// Whether the design may be recommended.
     pub(super) is_candidate: bool,
     /// Whether the designs next to it have become candidates.
@@ -68,6 +73,8 @@ impl ReviewedSystem {
             regressions: 0,
             withstood: Vec::new(),
             cut_short: Vec::new(),
+            lock_need: None,
+            needs_lock_under: Vec::new(),
             is_candidate: false,
             is_expanded: false,
         }
@@ -91,6 +98,11 @@ impl ReviewedSystem {
     /// Returns the first finding with an outdated read that needs no fault, or only the file's. It rules out a pass.
     pub fn unjudged(&self) -> Option<&ConditionResult> {
         self.findings.iter().find(|finding| finding.condition.is_expected() && finding.unjudged_run.is_some())
+    }
+
+    /// Returns whether the design [does not need its lock](LockNeed::Unneeded), and no run has damaged its data.
+    pub(super) fn survives_failure_of_lock(&self) -> bool {
+        self.lock_need == Some(LockNeed::Unneeded) && !self.findings.iter().any(ConditionResult::has_damage)
     }
 
     /// Returns whether the lease runs out during the work.

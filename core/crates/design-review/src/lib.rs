@@ -13,6 +13,8 @@
 //! A [`Review`] says which conditions to evaluate next. A [`DesignJob`] runs it, and `report` writes the
 //! [`DesignReport`]. See `docs/design-review.md`.
 
+mod attack;
+
 mod budget;
 pub use budget::{Budget, Effort};
 
@@ -39,6 +41,10 @@ pub use job::{DesignJob, DesignRequest, review_design};
 mod judgement;
 
 mod lock_defect;
+
+mod lock_need;
+pub use lock_need::LockNeed;
+
 mod model_check;
 
 mod protect;

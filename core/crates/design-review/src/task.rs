@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use locklab_checker::Harm;
 
+use super::attack::Attack;
 use super::budget::Effort;
-use super::model_check::{Attack, Checked, ModelCheck};
-use super::{Condition, ConditionResult, Criteria, MeasuredSystem, ReviewedSystem, Throughput, Trial};
+use super::model_check::{Checked, ModelCheck};
+use super::{Condition, ConditionResult, Criteria, LockNeed, MeasuredSystem, ReviewedSystem, Throughput, Trial};
 
 /// One test of one design.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,6 +22,7 @@ pub(super) enum Test {
     /// The [`Regression`]s that the design has not had yet.
     Regressions,
     Runs(Condition, Depth),
+    LockNeed,
     ModelCheck(Attack),
     Throughput,
 }
@@ -58,6 +60,10 @@ pub(super) enum Outcome {
         failed: Vec<(Condition, Trial)>,
     },
     Runs(Box<ConditionResult>),
+    LockNeed(LockNeed),
+    /// The design withstands the attack even if its lock fails too.
+    HoldsIfLockFails(Attack),
+    /// The result with the real lock.
     ModelCheck(Attack, Checked),
     Throughput(Option<Throughput>),
     /// The design cannot run.
@@ -75,7 +81,7 @@ pub(super) struct Tester<'a> {
     pub effort: Effort,
 }
 
-const ONE_RUN: Effort = Effort { runs: 1, states: 0 };
+const ONE_RUN: Effort = Effort { runs: 1, states: 0, steps: 0 };
 
 impl Tester<'_> {
     pub fn run(mut self, test: Test) -> TaskResult {
@@ -87,14 +93,24 @@ impl Tester<'_> {
                 let is_enough = &mut |finding: &ConditionResult| self.spend(ONE_RUN) || self.suffices(depth, finding);
                 Outcome::Runs(Box::new(measured.evaluate_until(condition, is_enough)))
             }
-            (Ok(measured), Test::ModelCheck(attack)) => {
-                let (properties, limit) = (entry.claims(attack, self.criteria), self.states_per_fault);
-                let is_stopped = &mut |states| self.spend(Effort { runs: 0, states });
-                Outcome::ModelCheck(attack, ModelCheck { measured, attack, properties, is_stopped }.run(limit))
+            (Ok(measured), Test::LockNeed) => {
+                Outcome::LockNeed(measured.lock_need(self.states_per_fault, &mut |effort| self.spend(effort)))
             }
+            (Ok(measured), Test::ModelCheck(attack)) => self.model_check(measured, attack),
             (Ok(_), Test::Throughput) => Outcome::Throughput(Throughput::measure(&entry.system)),
         };
         TaskResult { outcome, effort: self.effort }
+    }
+
+    fn model_check(&mut self, measured: &MeasuredSystem, attack: Attack) -> Outcome {
+        let (entry, lock) = (self.entry, &measured.system.lock);
+        let properties = &entry.claims(attack, self.criteria);
+        let check = ModelCheck { measured, lock, attack, properties, max_states: self.states_per_fault };
+        let is_stopped = &mut |effort| self.spend(effort);
+        if entry.survives_failure_of_lock() && check.holds_if_lock_fails(is_stopped) {
+            return Outcome::HoldsIfLockFails(attack);
+        }
+        Outcome::ModelCheck(attack, check.run(is_stopped))
     }
 
     /// Skips the tests whose harm the design is known to have.

@@ -3,6 +3,7 @@
 mod assumptions;
 mod centering;
 mod costly_cure;
+mod coverage;
 mod description;
 mod document;
 mod example;

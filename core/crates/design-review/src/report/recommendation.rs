@@ -11,6 +11,7 @@ use locklab_view::document::Remark;
 use serde::Serialize;
 
 use super::assumptions::assumptions;
+use super::coverage::role_of_lock;
 use super::headline::headline;
 use super::problem::problem;
 use super::purpose::purpose;
@@ -115,7 +116,10 @@ impl Recommendation {
             },
             reasons,
             result: paragraph(
-                result(review, best, contrast).into_iter().chain(tested_values(&current.system, &best.system)),
+                result(review, best, contrast)
+                    .into_iter()
+                    .chain(role_of_lock(review, best))
+                    .chain(tested_values(&current.system, &best.system)),
             ),
             fallback: fallback(review),
             remaining: not_tried(review).into_iter().chain(risks).collect(),

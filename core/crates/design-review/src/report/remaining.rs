@@ -11,6 +11,7 @@ use locklab_i18n::{Text, tr};
 use locklab_scenario::{DuplicateCost, ResourceStore, Topology};
 
 use super::costly_cure::costly_cure;
+use super::coverage::coverage;
 use super::margins::safe_pause;
 use super::risk::{Risk, calls_if_refused, harm_phrase};
 use super::wording::{any_run, database_name, join_with_or, list, paragraph, title, titles};
@@ -27,7 +28,7 @@ pub(super) fn remaining(review: &Review, best: &ReviewedSystem, defect: Option<&
     items.extend(unfinished_work(best));
     items.extend(repeated_work(best));
     items.extend(blocking(best));
-    items.push(paragraph([not_covered(&best.system)].into_iter().chain(confirmation(review, best))));
+    items.push(paragraph(coverage(review, best).into_iter().chain([not_covered(&best.system)])));
     items
 }
 
@@ -214,12 +215,4 @@ fn not_covered(system: &System) -> Text {
         cases.push(tr!("a call that the third party declines"));
     }
     tr!("The tests did not cover {cases}.", cases = join_with_or(cases))
-}
-
-/// Says so if the model checker has not confirmed all that the ordinary runs passed.
-fn confirmation(review: &Review, best: &ReviewedSystem) -> Option<Text> {
-    if !review.is_confirmed(best) {
-        return Some(tr!("The model checker has not confirmed this."));
-    }
-    (!best.cut_short.is_empty()).then(|| tr!("Not every timing was tried."))
 }

@@ -106,15 +106,21 @@ impl Family {
 
 /// See [`Risk::faults`].
 pub(super) fn fault_names(conditions: &[Condition], system: &System) -> Text {
-    let modes = Vec::from_iter(conditions.iter().filter_map(|condition| condition.mode()));
-    if modes.is_empty() {
+    let names = mode_names(conditions, system);
+    if names.is_empty() {
         return match conditions.contains(&Condition::AsWritten) {
             true => tr!("the faults in your file"),
             false => tr!("your faults at a worse moment"),
         };
     }
+    join_with_or(names)
+}
+
+/// Names the failure modes among some conditions, with one name for those that are alike.
+pub(super) fn mode_names(conditions: &[Condition], system: &System) -> Vec<Text> {
+    let modes = Vec::from_iter(conditions.iter().filter_map(|condition| condition.mode()));
     let families = modes.chunk_by(|left, right| Family::of(*left) == Family::of(*right));
-    join_with_or(families.map(|modes| fault_name(modes, system)).collect())
+    families.map(|modes| fault_name(modes, system)).collect()
 }
 
 /// Returns a harm as the verb phrase after "can". In Chinese it is the clause after 导致.

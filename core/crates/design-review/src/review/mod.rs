@@ -13,9 +13,10 @@ use locklab_compare::FailureMode;
 use locklab_edits::{DesignChange, Served, System};
 use locklab_scenario::EditKind;
 
+use super::attack::Attack;
 use super::budget::{Budget, Effort};
 use super::candidates::Candidates;
-use super::model_check::{Attack, Checked};
+use super::model_check::Checked;
 use super::task::{Depth, Outcome, Regression, Task, TaskResult, Test, Tester};
 use super::{Alternative, Condition, ConditionResult, Criteria, MeasuredSystem, ReviewedSystem};
 
@@ -157,22 +158,29 @@ impl Review {
                 old.harms.values().chain(&old.unjudged_run).for_each(|trial| finding.add_harmful(trial));
                 self.add_regressions(index, old.condition);
             }
-            Outcome::ModelCheck(attack, Checked::Confirmed) => entry.withstood.push(attack),
-
-            Outcome::ModelCheck(attack, Checked::Refuted(trial))
-                if self.conditions.contains(&attack.condition_of(&trial)) =>
-            {
-                let condition = attack.condition_of(&trial);
-                self.finding_mut(index, condition).add_harmful(&trial);
-                self.add_regressions(index, condition);
-            }
-            // A counterexample with a fault that the user has left out ends the search too.
-            Outcome::ModelCheck(attack, Checked::CutShort | Checked::Refuted(_)) => {
-                entry.withstood.push(attack);
-                entry.cut_short.push(attack.condition());
-            }
+            Outcome::LockNeed(need) => entry.lock_need = Some(need),
+            Outcome::HoldsIfLockFails(attack) => entry.withstood.push(attack),
+            Outcome::ModelCheck(attack, checked) => self.record_model_check(index, attack, checked),
         }
         self.entries[index].update_rank(&self.criteria);
+    }
+
+    fn record_model_check(&mut self, index: usize, attack: Attack, checked: Checked) {
+        let entry = &mut self.entries[index];
+        match checked {
+            Checked::Confirmed => {}
+            Checked::Refuted(trial) if self.conditions.contains(&attack.condition_of(&trial)) => {
+                let condition = attack.condition_of(&trial);
+                self.finding_mut(index, condition).add_harmful(&trial);
+                return self.add_regressions(index, condition);
+            }
+            // A counterexample with a fault that the user has left out ends the search too.
+            Checked::CutShort | Checked::Refuted(_) => entry.cut_short.push(attack.condition()),
+        }
+        entry.withstood.push(attack);
+        if entry.survives_failure_of_lock() {
+            entry.needs_lock_under.push(attack.condition());
+        }
     }
 
     /// Returns whether the search for the best design has ended.
@@ -202,6 +210,11 @@ impl Review {
     /// Like [`Review::passes`], but a fault that the file does not have may leave work unfinished.
     pub fn is_acceptable(&self, entry: &ReviewedSystem) -> bool {
         self.is_acceptable_in_runs(entry) && self.is_confirmed(entry) && entry.unjudged().is_none()
+    }
+
+    /// Returns whether the user has selected some of the failure modes.
+    pub(super) fn has_selected_faults(&self) -> bool {
+        !self.scope.only.is_empty()
     }
 
     /// Returns whether the user has named the alternatives.
@@ -283,8 +296,10 @@ impl Review {
         // Damage must not hide the lesser harm that an edit stops, or that it would otherwise be blamed for.
         wait_for(self.runs_under(CURRENT, Depth::All, |condition| condition == Condition::NoFault))?;
         wait_for(self.runs_under(CURRENT, Depth::Verdict, Condition::is_expected))?;
-        let attacks = self.open_attacks(&self.entries[CURRENT]).into_iter().filter(|it| it.condition().is_expected());
-        wait_for(attacks.take(1).map(|attack| Task { entry: CURRENT, test: Test::ModelCheck(attack) }).collect())?;
+        let mut checks = self.model_checks(CURRENT);
+        checks.retain(|check| !matches!(check.test, Test::ModelCheck(Attack::Any(..))));
+        checks.truncate(1);
+        wait_for(checks)?;
         wait_for(self.runs(CURRENT, Depth::Verdict))
     }
 
@@ -428,13 +443,18 @@ impl Review {
         checks
     }
 
-    /// The search without a fault comes alone, because every other would find its counterexample too.
+    /// The search without a fault comes alone, because every other would find its counterexample too. Whether the data
+    /// needs the lock is asked next, because the answer decides how the faults are searched.
     fn model_checks(&self, index: usize) -> Vec<Task> {
-        let mut attacks = self.open_attacks(&self.entries[index]);
-        if attacks.first() == Some(&Attack::NoFault) {
-            attacks.truncate(1);
-        }
-        attacks.into_iter().map(|attack| Task { entry: index, test: Test::ModelCheck(attack) }).collect()
+        let entry = &self.entries[index];
+        let tests = match &self.open_attacks(entry)[..] {
+            [Attack::NoFault, ..] => vec![Test::ModelCheck(Attack::NoFault)],
+            _ if entry.lock_need.is_none() && entry.system.takes_lock() && !entry.withstood.is_empty() => {
+                vec![Test::LockNeed]
+            }
+            attacks => attacks.iter().copied().map(Test::ModelCheck).collect(),
+        };
+        tests.into_iter().map(|test| Task { entry: index, test }).collect()
     }
 
     fn open_attacks(&self, entry: &ReviewedSystem) -> Vec<Attack> {

@@ -1,0 +1,62 @@
+//! Says what the model checker has shown of a design: whether it needs its lock, and how far the search went.
+
+use locklab_i18n::{Text, tr};
+use locklab_simulator::Plan;
+
+use super::risk::{harm_phrase, mode_names};
+use super::wording::join_with_or;
+use crate::{Condition, ConditionResult, LockNeed, Review, ReviewedSystem};
+
+/// Says what the lock is good for, if that is known.
+pub(super) fn role_of_lock(review: &Review, design: &ReviewedSystem) -> Option<Text> {
+    match design.lock_need? {
+        LockNeed::Against(harm) => {
+            let without_fault = design.finding(Condition::NoFault)?;
+            (without_fault.harms.is_empty() && !design.cut_short.contains(&Condition::NoFault)).then(|| {
+                tr!("The design depends on the lock, whose failure can {harm}.", harm = harm_phrase(harm, design))
+            })
+        }
+        LockNeed::Unneeded if design.survives_failure_of_lock() && review.is_confirmed(design) => {
+            Some(match &design.needs_lock_under[..] {
+                [] => tr!("The data is safe even if the lock fails completely; the lock only reduces conflicts."),
+                conditions => tr!(
+                    "A failure of the lock alone cannot damage the data, but keep the lock in case of {faults}.",
+                    faults = names(review, design, conditions)
+                ),
+            })
+        }
+        LockNeed::Unneeded | LockNeed::Unknown => None,
+    }
+}
+
+/// States the bounds of the search, and where it was cut short. There is no search if damage needs no fault.
+pub(super) fn coverage(review: &Review, design: &ReviewedSystem) -> Option<Text> {
+    if !review.is_confirmed(design) {
+        return Some(tr!("The model checker has not confirmed this."));
+    }
+    if design.finding(Condition::NoFault).is_none_or(ConditionResult::has_damage) {
+        return None;
+    }
+    if design.cut_short.contains(&Condition::NoFault) {
+        return Some(tr!("The search for damage was cut short, even without a fault."));
+    }
+    let fault = if review.has_selected_faults() { tr!("one of the selected faults") } else { tr!("one fault") };
+    let limit = Plan::new(&design.system.scenario, &design.system.lock).ok()?.max_delay_and_clock_step();
+    let bounds = tr!("two requests and {fault}, with delays and clock jumps of up to {limit}", fault, limit);
+    Some(if !design.cut_short.is_empty() {
+        let faults = names(review, design, &design.cut_short);
+        tr!("The search for damage covered {bounds}, but was cut short for {faults}.", bounds, faults)
+    } else if design.findings.iter().any(ConditionResult::has_damage) {
+        tr!("The search for damage by other faults is complete for {bounds}.", bounds)
+    } else {
+        tr!("The search for damage is complete for {bounds}.", bounds)
+    })
+}
+
+/// Names each of some conditions once, in the order of the review.
+fn names(review: &Review, design: &ReviewedSystem, conditions: &[Condition]) -> Text {
+    let named = review.conditions.iter().copied().filter(|condition| conditions.contains(condition));
+    let (own, modes): (Vec<_>, Vec<_>) = named.partition(|condition| condition.is_expected());
+    let own = (!own.is_empty()).then(|| tr!("the faults in your file"));
+    join_with_or(own.into_iter().chain(mode_names(&modes, &design.system)).collect())
+}
