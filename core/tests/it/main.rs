@@ -13,6 +13,7 @@ mod design;
 mod design_advice;
 mod design_contract;
 mod design_listing;
+mod design_lock_need;
 mod design_progress;
 mod design_random;
 mod design_report;

@@ -1,0 +1,179 @@
+//! Whether the data needs the lock, and attacks on the answer that it does not.
+
+use locklab_core::api::RunSpec;
+use locklab_core::checker::{Harm, Property, Target, check};
+use locklab_core::choices::Choices;
+use locklab_core::compare::FailureMode;
+use locklab_core::design_review::{DesignRequest, LockNeed, MeasuredSystem, review_design};
+use locklab_core::scenario::{Scenario, set};
+use locklab_core::search::{Arrivals, Search, SearchAnswer, SearchOptions};
+use locklab_core::simulator::{FaultBudget, FaultClass};
+use proptest::sample::select;
+use proptest::test_runner::TestRunner;
+
+use crate::design::scenario;
+use crate::design_random::pick;
+use crate::design_search::{design, system};
+
+const VERSION: &str = "guard=version ; on_write_rejected=retry";
+const LEDGER: &str = "resource.kind=ledger ; resource.minimum=none";
+const DAMAGE: LockNeed = LockNeed::Against(Harm::Damage(Target::Resource(0)));
+
+/// The settings of each task, and its updates. About half of them are safe without a lock.
+const TASKS: [(&str, &str); 10] = [
+    ("resource.kind=register", "write"),
+    (VERSION, "write"),
+    (VERSION, "call, write"),
+    ("guard=version ; resource.kind=stock ; initial=1", "write, call"),
+    ("resource.kind=stock ; initial=1", "atomic"),
+    (LEDGER, "atomic"),
+    ("resource.kind=rows ; resource.limit=1", "insert"),
+    ("resource.kind=rows ; resource.limit=1 ; resource.unique_index=true", "insert"),
+    ("resource.kind=job ; skip_if_done=true ; guard=unique-key", "call, write"),
+    ("resource.kind=job ; skip_if_done=true ; guard=unique-key ; third_party.idempotency_key=true", "call, write"),
+];
+
+const PROGRAMS: [&str; 7] = [
+    "lock, read, 2s, UPDATE, unlock",
+    "read, lock, 2s, UPDATE, unlock",
+    "lock, read, 2s, check, UPDATE, unlock",
+    "lock, read, UPDATE, 2s, check, unlock",
+    "lock, read, UPDATE, 2s, unlock",
+    "read, UPDATE, lock, 2s, unlock",
+    "begin, lock, read, 2s, UPDATE, unlock, commit",
+];
+
+const REACTIONS: [&str; 6] = [
+    "wait=0s",
+    "on_acquire_failure=continue",
+    "on_acquire_failure=retry",
+    "on_lock_lost=stop",
+    "redeliver_after=5s ; deliveries=2",
+    "redeliver_after=5s ; deliveries=2 ; on_lock_lost=stop",
+];
+
+const FAULTS_OF_THE_LOCK: [&str; 5] = [
+    "evict='lock'",
+    "command='FLUSHALL'",
+    "partition='A',from='redis',for='SIZE'",
+    "partition='B',from='redis',for='SIZE'",
+    "clock='redis',step='+SIZE'",
+];
+
+fn need(scenario: &Scenario) -> LockNeed {
+    MeasuredSystem::new(system(scenario)).unwrap().lock_need(30_000, &mut |_| false)
+}
+
+#[test]
+fn a_guard_makes_the_lock_unneeded() {
+    assert_eq!(need(&scenario("")), DAMAGE);
+    assert_eq!(need(&scenario(VERSION)), LockNeed::Unneeded);
+}
+
+#[test]
+fn a_lock_that_gives_tokens_or_has_the_data_is_never_unneeded() {
+    for settings in [
+        "lock.kind=etcd ; guard=fencing",
+        "guard=version ; stored_in=redis",
+        "guard=version ; stored_in=postgresql ; lock.kind=for-update",
+    ] {
+        assert_eq!(need(&scenario(settings)), LockNeed::Unknown, "{settings}");
+    }
+}
+
+/// Overlap does no harm in any of these. Each stops between its two effects, if its lock fails in one way.
+#[test]
+fn each_failure_of_a_lock_is_tried_where_the_real_one_can_have_it() {
+    for (steps, settings, can_stop) in [
+        ("atomic, lock, call, unlock", "on_acquire_failure=stop", true),
+        ("atomic, lock, call, unlock", "on_acquire_failure=continue", false),
+        ("lock, atomic, check, call, unlock", "lock.kind=token-lua", true),
+        ("lock, atomic, extend, call, unlock", "lock.kind=redis-py ; on_lock_lost=stop", true),
+        ("lock, atomic, 1s, call, unlock", "lock.kind=watchdog ; on_lock_lost=stop", true),
+        ("lock, atomic, 1s, call, unlock", "lock.kind=redisson ; on_lock_lost=stop", false),
+    ] {
+        let expected = if can_stop { LockNeed::Unknown } else { LockNeed::Unneeded };
+        assert_eq!(need(&design(steps, &[LEDGER, settings])), expected, "{steps} with {settings}");
+    }
+}
+
+/// The rival times out on the row, after its call, only if the holder's `unlock` holds up the commit.
+#[test]
+fn a_lock_can_delay_a_client() {
+    let need_of = |steps| need(&design(steps, &[LEDGER, "stored_in=postgresql ; timeout=5s"]));
+    assert_eq!(need_of("lock, call, begin, atomic, commit, unlock"), LockNeed::Unneeded);
+    assert_ne!(need_of("lock, call, begin, atomic, unlock, commit"), LockNeed::Unneeded);
+}
+
+#[test]
+fn the_lock_is_needed_if_the_clients_in_the_file_use_up_the_attempts() {
+    let need_of =
+        |clients| need(&design("lock, call, read, 1s, write, unlock", &[VERSION, "write_attempts=2", clients]));
+    assert_eq!(need_of("A.count=1"), LockNeed::Unneeded);
+    assert!(matches!(need_of("A.count=3"), LockNeed::Against(_)));
+}
+
+#[test]
+fn a_report_says_what_the_lock_is_for() {
+    let result = |scenario: Scenario| {
+        let request = DesignRequest { only: vec![FailureMode::Evict], ..DesignRequest::new(RunSpec::from(&scenario)) };
+        review_design(&request).unwrap().recommendation.result.english().to_owned()
+    };
+    assert!(result(scenario(VERSION)).contains("safe even if the lock fails completely"));
+    assert!(result(scenario("lock.kind=for-update ; stored_in=postgresql")).contains("depends on the lock"));
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn no_failure_of_the_real_lock_damages_a_random_design_that_does_not_need_it() {
+    let runner = &mut TestRunner::deterministic();
+    let (mut passed, mut damaged_in_runs, mut damaged_in_search) = (0, 0, 0);
+    for _ in 0..60 {
+        let design = random_design(runner);
+        let (run, is_refuted) = (damaging_run(&design, runner), search_finds_damage(&design));
+        if need(&design) == LockNeed::Unneeded {
+            assert_eq!((&run, is_refuted), (&None, false), "{}", design.to_toml());
+            passed += 1;
+        }
+        damaged_in_runs += usize::from(run.is_some());
+        damaged_in_search += usize::from(is_refuted);
+    }
+    let counts = [passed, damaged_in_runs, damaged_in_search];
+    println!("passed, damaged in runs, damaged in a search: {counts:?}");
+    assert!(counts.iter().all(|count| *count >= 15), "both answers must be common");
+}
+
+fn random_design(runner: &mut TestRunner) -> Scenario {
+    let ((task, update), program, reaction) = pick((select(&TASKS), select(&PROGRAMS), select(&REACTIONS)), runner);
+    let (lock, store) = pick((select(&["token-lua", "watchdog"]), select(&["postgresql", "mysql"])), runner);
+    let system = format!("lock.kind={lock} ; ttl=3s ; retry=2s ; stored_in={store}");
+    design(&program.replace("UPDATE", update), &[&system, task, reaction])
+}
+
+/// Returns the file of a run that does damage, among many with three faults of the lock's server.
+fn damaging_run(design: &Scenario, runner: &mut TestRunner) -> Option<String> {
+    let (lock, text) = (design.lock.spec().unwrap(), design.to_toml());
+    (0..30).find_map(|_| {
+        let faults = [0..1_500, 1_500..3_000, 3_000..8_000].map(|times| {
+            let (fault, size, time) = pick((select(&FAULTS_OF_THE_LOCK), 1..6_000, times), runner);
+            format!("{{{},at='{time}ms'}}", fault.replace("SIZE", &format!("{size}ms")))
+        });
+        let settings = [format!("fault=[{}]", faults.join(",")), format!("B.starts={}ms", pick(0..3_000, runner))];
+        let text = settings.iter().fold(text.clone(), |text, setting| set(&text, setting).unwrap());
+        let attack = Scenario::parse("attack", &text).unwrap();
+        let history = locklab_core::simulator::run(&attack, &lock, Choices::defaults()).unwrap().history;
+        check(&history).harms(&history.header).iter().any(|harm| matches!(harm, Harm::Damage(_))).then_some(text)
+    })
+}
+
+/// Searches the simplest runs with the real lock and one fault of its server.
+fn search_finds_damage(design: &Scenario) -> bool {
+    [FaultClass::Evict, FaultClass::CrashDataLoss, FaultClass::Partition].into_iter().any(|class| {
+        let options = SearchOptions::with_budget(FaultBudget::default().with(class, 1), Arrivals::Free);
+        let lock = design.lock.spec().unwrap();
+        let mut search = Search::with_options(design, &lock, options, &Property::INTEGRITY).unwrap();
+        search.advance(5_000);
+        search.accept_best();
+        search.answers().any(|(_, answer)| matches!(answer, SearchAnswer::Violated(_)))
+    })
+}
