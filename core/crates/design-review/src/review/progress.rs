@@ -1,9 +1,9 @@
 //! How far a review has come, and which design leads.
 //!
 //! The number of tasks is not known in advance. So each [`Phase`] gets a part of what is left of the progress bar, and
-//! divides it among its open tasks. Say that the confirmation starts at 40%. It gets 75% of the rest, up to 85%, and
-//! each of 15 attacks moves the bar by 3%. If one of them refutes the leader, the new search gets its part of the last
-//! 15%. The bar thus never goes backwards, and is never full.
+//! divides it among its open tasks. Say that the confirmation starts at 50%. It gets 60% of the rest, up to 80%, and
+//! each of 15 attacks moves the bar by 2%. If one of them refutes the leader, the new search gets its part of the last
+//! 20%. The bar thus never goes backwards, and is never full.
 
 use super::{CURRENT, Review, Stage};
 use crate::rank::Rank;
@@ -94,9 +94,9 @@ impl Phase {
     /// Returns the furthest that the bar gets in this phase, if that begins at `start`.
     fn end(self, start: u64) -> u64 {
         let percent_of_rest = match self {
-            Phase::Diagnosis => 10,
-            Phase::Search => 40,
-            Phase::Confirmation => 75,
+            Phase::Diagnosis => 20,
+            Phase::Search => 50,
+            Phase::Confirmation => 60,
             Phase::Alternatives => 90,
         };
         start + (TOTAL_WORK - start) * percent_of_rest / 100
