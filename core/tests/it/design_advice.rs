@@ -124,7 +124,8 @@ fn the_model_checker_refutes_what_the_ordinary_runs_pass() {
 
 #[test]
 fn a_search_that_is_cut_short_leaves_the_pass_standing_and_says_so() {
-    let mut request = request(&design("atomic", &["lock.kind=none ; resource.kind=ledger"]), FailureMode::CrashHolding);
+    let mut request =
+        request(&design("read, 1s, atomic", &["lock.kind=none ; resource.kind=ledger"]), FailureMode::CrashHolding);
     for (states, coverage) in [
         (0, "was cut short, even without a fault"),
         (300, "but was cut short for a client crash."),

@@ -158,7 +158,11 @@ fn damaging_run(design: &Scenario, runner: &mut TestRunner) -> Option<String> {
             let (fault, size, time) = pick((select(&FAULTS_OF_THE_LOCK), 1..6_000, times), runner);
             format!("{{{},at='{time}ms'}}", fault.replace("SIZE", &format!("{size}ms")))
         });
-        let settings = [format!("fault=[{}]", faults.join(",")), format!("B.starts={}ms", pick(0..3_000, runner))];
+        let settings = [
+            format!("fault=[{}]", faults.join(",")),
+            format!("B.starts={}ms", pick(0..3_000, runner)),
+            "retry=100ms".to_owned(),
+        ];
         let text = settings.iter().fold(text.clone(), |text, setting| set(&text, setting).unwrap());
         let attack = Scenario::parse("attack", &text).unwrap();
         let history = locklab_core::simulator::run(&attack, &lock, Choices::defaults()).unwrap().history;
