@@ -47,7 +47,7 @@ pub(super) fn coverage(review: &Review, design: &ReviewedSystem) -> Option<Text>
         let faults = names(review, design, &design.cut_short);
         tr!("The search for damage covered {bounds}, but was cut short for {faults}.", bounds, faults)
     } else if design.findings.iter().any(ConditionResult::has_damage) {
-        tr!("The search for damage by other faults is complete for {bounds}.", bounds)
+        tr!("Where it found no damage, the search is complete for {bounds}.", bounds)
     } else {
         tr!("The search for damage is complete for {bounds}.", bounds)
     })
