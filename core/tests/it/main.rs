@@ -55,6 +55,7 @@ mod scenario_library;
 mod scenario_schema;
 mod scenario_validation;
 mod scenario_values;
+mod script_memo;
 mod short_reports;
 mod standby_faults;
 mod starters;

@@ -54,6 +54,8 @@ struct Cache {
     literals: BTreeMap<Bytes, Option<Vec<Bytes>>>,
     /// The recorded runs of each script.
     memo: Memo,
+    /// See [`Scripting::memo_misses`].
+    misses: u64,
 }
 
 /// The size at which per-script caches are cleared, in case a lock generates a new script for each acquisition.
@@ -81,6 +83,12 @@ impl Scripting {
     /// Creates a runtime with memoization.
     pub fn new(budget: ScriptBudget) -> Scripting {
         Scripting { budget, ..Scripting::default() }
+    }
+
+    /// Returns how many calls on this thread the memo could not answer. Each costs as much as a hundred other steps, so
+    /// this measures work independently of the machine.
+    pub fn memo_misses() -> u64 {
+        CACHE.with_borrow(|cache| cache.misses)
     }
 
     /// Creates a runtime that interprets every call. Tests use it as the reference for memoization.

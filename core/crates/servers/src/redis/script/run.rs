@@ -84,7 +84,7 @@ impl Call<'_> {
         cache: &mut Cache,
     ) -> (ScriptResult, u64) {
         cache.enter((self.version(), scripting.budget));
-        let Cache { memo, literals, .. } = cache;
+        let Cache { memo, literals, misses, .. } = cache;
         if literals.len() >= MAX_CACHED_SCRIPTS {
             literals.clear();
         }
@@ -109,6 +109,7 @@ impl Call<'_> {
         }
         // On a cache miss, interpret the script and store the run. The loop above has already added replies to
         // `symbols`, so start a new table: each command may only use the symbols that existed when it was sent.
+        *misses += 1;
         let (steps, (result, cost)) = self.interpret(scripting, script, replies);
         let mut symbols = Symbols::new(literals.as_deref());
         for arg in &script.args[1..] {

@@ -1,0 +1,19 @@
+//! A report repeats a harmful run many times, to find its causes and its fix. That must not multiply the work in Lua.
+
+use locklab_core::api::{self, RunSpec, ScenarioSource};
+use locklab_core::history::EventKind;
+use locklab_core::servers::redis::Scripting;
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn the_repetitions_of_a_run_do_not_interpret_its_scripts_again() {
+    let before = Scripting::memo_misses();
+    let source = ScenarioSource::new("test", include_str!("data/crashed-fair-waiter.toml"));
+    let result = api::run(&RunSpec::new(source)).unwrap();
+    let run = result.checked().unwrap();
+    assert!(run.fix.advice(&run.explanation.causes).is_some());
+    let interpreted = Scripting::memo_misses() - before;
+    let commands =
+        run.history.events.iter().filter(|event| matches!(event.kind, EventKind::Executed { .. })).count() as u64;
+    assert!(commands > 500 && interpreted < 2 * commands, "{interpreted} scripts interpreted for {commands} commands");
+}
