@@ -6,7 +6,7 @@ use locklab_i18n::Language;
 use locklab_locks::{LockSpec, ServerRequirement};
 use locklab_scenario::{ClientSettings, Scenario, Topology};
 use locklab_search::{Arrivals, Cost, Reductions, Search, SearchAnswer, SearchOptions, SearchProgress};
-use locklab_simulator::parse_budget;
+use locklab_simulator::{FaultClass, parse_budget};
 
 /// A scenario template with two clients and one Redis node. Placeholders start with `@`.
 const SINGLE_NODE: &str = r#"
@@ -61,9 +61,12 @@ const MAX_STATES: usize = 60_000;
 
 /// Returns the state count and the verdict for each property.
 fn run_search(scenario: &Scenario, lock: &LockSpec, options: SearchOptions) -> (usize, Vec<(Property, Verdict)>) {
-    let mut search = Search::with_options(scenario, lock, options, &Property::ALL).expect("compatible lock");
+    finish(Search::with_options(scenario, lock, options, &Property::ALL).expect("compatible lock"))
+}
+
+fn finish(mut search: Search) -> (usize, Vec<(Property, Verdict)>) {
     while search.advance(1_000) == SearchProgress::Running {
-        assert!(search.states() < MAX_STATES, "too large for a test: {options:?} in {}", scenario.to_toml());
+        assert!(search.states() < MAX_STATES, "too large for a test: {:?}", search.budget());
     }
     let verdicts = search.answers().map(|(property, answer)| match answer {
         SearchAnswer::Violated(counterexample) => (property, Verdict::Violated(counterexample.cost)),
@@ -255,4 +258,83 @@ fn reductions_hide_no_planted_race() {
         let [full, reduced, violations] = compare_in(&lock_step(&lock, clients), &lock, "none", Arrivals::Scripted);
         assert!(violations > 0 && reduced < full, "{definition}: {violations} violations, {reduced} of {full} states");
     }
+}
+
+/// Compares the searches for each violated property alone, so that scouting must find each violation by itself. In a
+/// search for all properties, the first violation in a layer has the whole layer searched again.
+///
+/// `plant` may add a reduction. Returns the number of violations.
+fn compare_each_property(text: &str, faults: &str, arrivals: Arrivals, plant: fn(&mut SearchOptions)) -> usize {
+    let scenario = Scenario::parse("small", &format!("title = 'T'\n{text}"));
+    let scenario = scenario.unwrap_or_else(|errors| panic!("{}", errors.render(Language::English)));
+    let lock = scenario.lock.spec().expect("built-in lock");
+    let mut options = SearchOptions::with_budget(parse_budget(faults).expect("valid budget"), arrivals);
+    let (_, mut unreduced) = run_search(&scenario, &lock, SearchOptions { reductions: Reductions::Off, ..options });
+    plant(&mut options);
+    assert_eq!(run_search(&scenario, &lock, options).1, unreduced, "a reduction is unsound: {faults} in {text}");
+    unreduced.retain(|(_, verdict)| matches!(verdict, Verdict::Violated(_)));
+    for expected in &unreduced {
+        let (_, alone) =
+            finish(Search::with_options(&scenario, &lock, options, &[expected.0]).expect("compatible lock"));
+        assert_eq!(alone[0], *expected, "a reduction is unsound: {faults} in {text}");
+    }
+    unreduced.len()
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn scouting_misses_no_violation() {
+    for (lock, faults) in [
+        ("get-then-del", "pause=1"),
+        ("setnx-expire", "crash=1"),
+        ("setnx-del", "crash-restart=1"),
+        ("watchdog", "drop-reply=1"),
+    ] {
+        let text = format!(
+            "lock = {{ kind = '{lock}', ttl = '3s', retry = '2s' }}\nclient = [{{ name = 'A', count = 2, work = '1s' }}]"
+        );
+        assert!(compare_each_property(&text, faults, Arrivals::Free, |_| {}) > 0, "{lock} with {faults}");
+    }
+}
+
+/// Two clients that take these steps at the same instant, with their data in a database.
+fn transactions(lock: &str, steps: &str) -> String {
+    format!(
+        "lock = {{ kind = '{lock}', ttl = '3s', retry = '2s', timeout = '2s' }}
+        resource = {{ kind = 'register', stored_in = 'mysql' }}
+        client = [{{ name = 'A', count = 2, steps = [{steps}] }}]"
+    )
+}
+
+/// This loses an update only if the rival gets in between two steps of one instant.
+const COMMIT_AFTER_UNLOCK: &str = "'begin', 'lock', 'read', 'write', 'unlock', 'commit'";
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn reductions_change_no_answer_with_transactions() {
+    assert!(compare_each_property(&transactions("token-lua", COMMIT_AFTER_UNLOCK), "none", Arrivals::Free, |_| {}) > 0);
+    for (lock, steps) in [
+        ("token-lua", COMMIT_AFTER_UNLOCK),
+        ("token-lua", "'begin', 'read', 'write', 'commit'"),
+        // The rival's blocked read times out at the instant of the commit.
+        ("token-lua", "'begin', 'read for-update', '2s', 'write', 'commit'"),
+        ("for-update", "'lock', 'read', '2s', 'write', 'unlock'"),
+        ("advisory-lock", "'lock', 'read', 'unlock', 'write'"),
+    ] {
+        for faults in ["none", "pause=1", "crash=1", "reset=1", "drop-reply=1"] {
+            compare_each_property(&transactions(lock, steps), faults, Arrivals::Scripted, |_| {});
+        }
+    }
+}
+
+/// The planted reduction assumes that the longest pause is the worst. But a holder that comes back after its rival has
+/// finished deletes nobody's lock.
+#[test]
+#[should_panic(expected = "a reduction is unsound")]
+fn the_comparison_catches_a_planted_unsound_reduction() {
+    let text = "lock = { kind = 'get-then-del', ttl = '3s', retry = '2s' }
+        client = [{ name = 'A', work = '1s' }, { name = 'B', starts = '500ms', work = '1s' }]";
+    compare_each_property(text, "pause=1", Arrivals::Scripted, |options| {
+        options.durations = options.durations.with(FaultClass::Pause, Span::from_secs(60));
+    });
 }
