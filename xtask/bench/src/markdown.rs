@@ -61,8 +61,8 @@ fn all_blocks(results: &Results, language: Language) -> Vec<Block> {
     vec![
         ("machine", format!("{}\n", results.machine)),
         ("design-reviews", design_reviews(results, &localize)),
-        ("search", search_table(results, &localize)),
         ("redlock", redlock_table(results, &localize)),
+        ("search", search_table(results, &localize)),
         ("counterexamples", counterexamples(results, &localize)),
         ("growth", growth(&results.growth, &localize)),
     ]
@@ -72,12 +72,12 @@ fn design_reviews(results: &Results, localize: &impl Fn(Text) -> String) -> Stri
     let rows = results.design_reviews.iter().map(|review| {
         vec![
             format!("`{}`", review.name),
+            format!("{:.1} s", review.seconds),
             format_count(review.effort.runs as f64),
             format_count(review.effort.states as f64),
-            format!("{:.1} s", review.seconds),
         ]
     });
-    table(&[tr!("design"), tr!("runs"), tr!("states explored"), tr!("complete in")].map(localize), rows)
+    table(&[tr!("design"), tr!("complete in"), tr!("runs"), tr!("states explored")].map(localize), rows)
 }
 
 fn search_table(results: &Results, localize: &impl Fn(Text) -> String) -> String {
@@ -89,11 +89,7 @@ fn search_table(results: &Results, localize: &impl Fn(Text) -> String) -> String
         (tr!("Locklab's model in stateright, 2 threads"), &search.adapter[1]),
         (tr!("a hand-written stateright model"), &search.handwritten),
     ];
-    let larger = [
-        (tr!("two pauses, undivided"), &search.larger[0]),
-        (tr!("two pauses, 1 thread"), &search.larger[1]),
-        (tr!("two pauses, 2 threads"), &search.larger[2]),
-    ];
+    let larger = [(tr!("two pauses, 1 thread"), &search.larger[0]), (tr!("two pauses, 2 threads"), &search.larger[1])];
     let memory = tr!(
         "Memory use of the undivided search: {per_state} bytes per state at the end; {peak} at the peak, including the frontier.",
         per_state = format!("{:.0}", search.bytes_per_state),
@@ -112,20 +108,25 @@ fn redlock_table(results: &Results, localize: &impl Fn(Text) -> String) -> Strin
         tr!("5 nodes, 2 clients that arrive at any time, 2 threads"),
     ];
     let searches = results.search.three_nodes.iter().chain(&results.search.five_nodes);
-    let rows = names.into_iter().zip(searches).map(|(name, Throughput { states, per_second })| {
-        vec![localize(name), format_count(*states as f64), format!("{:.1} s", *states as f64 / per_second)]
+    let rows = names.into_iter().zip(searches).map(|(name, search)| {
+        vec![localize(name), format!("{:.1} s", search.seconds()), format_count(search.states as f64)]
     });
-    table(&[String::new(), localize(tr!("distinct states")), localize(tr!("complete in"))], rows)
+    table(&[String::new(), localize(tr!("complete in")), localize(tr!("distinct states"))], rows)
 }
 
-/// Renders throughputs with their ratios to the first.
+/// Renders the times to a verdict and the throughputs, with each search's speed relative to the first.
 fn throughput_table(rows: &[(Text, &Throughput)], localize: &impl Fn(Text) -> String) -> String {
     let rows = rows.iter().map(|(name, throughput)| {
-        let ratio = format!("{:.2}", throughput.per_second / rows[0].1.per_second);
-        vec![localize(name.clone()), format_count(throughput.states as f64), format_count(throughput.per_second), ratio]
+        vec![
+            localize(name.clone()),
+            format!("{:.3} s", throughput.seconds()),
+            format_count(throughput.states as f64),
+            format_count(throughput.per_second),
+            format!("{:.2}", throughput.per_second / rows[0].1.per_second),
+        ]
     });
-    let headings = [String::new(), localize(tr!("distinct states")), localize(tr!("states/s")), localize(tr!("ratio"))];
-    table(&headings, rows)
+    let headings = [tr!("complete in"), tr!("distinct states"), tr!("states/s"), tr!("ratio")].map(localize);
+    table(&[&[String::new()], &headings[..]].concat(), rows)
 }
 
 fn counterexamples(results: &Results, localize: &impl Fn(Text) -> String) -> String {

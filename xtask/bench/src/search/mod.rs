@@ -1,7 +1,4 @@
-//! Measures search throughput on one and two threads, against stateright and the undivided search.
-//!
-//! `locklab explore` divides each round of a search into lanes, which can run in parallel. The undivided search runs on
-//! one thread without lanes.
+//! Measures the time to a complete verdict on one and two threads, against stateright.
 //!
 //! The workload is `token-lua` with two clients, one pause and one crash. The checked property holds, so no search
 //! stops early. Locklab's reductions are off, and stateright must find the same number of states in the same model.
@@ -36,6 +33,13 @@ pub struct Throughput {
     pub per_second: f64,
 }
 
+impl Throughput {
+    /// Returns the time to the verdict.
+    pub fn seconds(&self) -> f64 {
+        self.states as f64 / self.per_second
+    }
+}
+
 /// The results for all three implementations.
 #[derive(Clone, Debug, Serialize)]
 pub struct Results {
@@ -49,8 +53,8 @@ pub struct Results {
     pub adapter: [Throughput; 2],
     /// The hand-written stateright model.
     pub handwritten: Throughput,
-    /// The larger search: undivided, and in lanes on one and on two threads.
-    pub larger: [Throughput; 3],
+    /// The larger search on one and on two threads.
+    pub larger: [Throughput; 2],
     /// Redlock on three nodes: Locklab with its reductions, then stateright without, each on one and on two threads.
     pub three_nodes: [Throughput; 4],
     /// Redlock on five nodes and two threads: three clients, then two clients that arrive freely.
@@ -85,7 +89,7 @@ pub fn measure() -> anyhow::Result<Results> {
         locklab,
         adapter,
         handwritten: measure_throughput(|| Ok(TokenLua { faults: (1, 1) }.search()))?,
-        larger: [measure_throughput(|| Ok(finish(larger.search()?)))?, divided(1)?, divided(2)?],
+        larger: [divided(1)?, divided(2)?],
     })
 }
 
