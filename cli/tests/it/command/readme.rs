@@ -70,7 +70,12 @@ fn excerpt(result: &str, from: Option<&str>, to: Option<&str>) -> String {
 }
 
 fn stdout_of(args: &str) -> String {
-    let result = locklab(&args.split_whitespace().collect::<Vec<_>>());
+    let mut words = Vec::from_iter(args.split_whitespace());
+    // A search's count of states can depend on the number of threads, and the guides must not depend on the machine.
+    if words.first() == Some(&"explore") {
+        words.extend(["--threads", "1"]);
+    }
+    let result = locklab(&words);
     // Exit code 1 reports a violation, which many examples are meant to show.
     assert!(matches!(result.code, Some(0 | 1)), "locklab {args} failed: {}", result.stderr);
     result.stdout

@@ -97,7 +97,11 @@ fn shard_conflicts_with_format() {
 fn merged_explore_shards_give_the_unsharded_verdicts_and_admit_repeats() {
     let job = TestJob::explore();
     let expected = job.run_unsharded(&["--format", "json", "--threads", "1"]);
-    assert_eq!(expected, job.run_unsharded(&["--format", "json", "--threads", "3"]));
+    let answers = |json: &str| {
+        let report: serde_json::Value = serde_json::from_str(json).expect("it is JSON");
+        (verdicts(json), report["searches"][0]["properties"].clone())
+    };
+    assert_eq!(answers(&expected), answers(&job.run_unsharded(&["--format", "json", "--threads", "3"])));
     for count in [2, 5] {
         let files = shuffle_and_duplicate(job.shards(count));
         assert!(merge(&[], &files).stdout.contains("states, including repeats across shards"));
