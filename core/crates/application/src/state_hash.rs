@@ -51,20 +51,20 @@ impl Worker<AnyLockClient> {
             outputs,
             choosing,
         } = self;
+        // A task that hangs leaves its deadline behind. It is due when the task resumes, however long ago it passed.
+        let time_left = |deadline: i64| (deadline - now.monotonic).max(0);
         for slot in slots {
             // The lock id and mode of a slot are constant.
             let Slot { lock: _, mode: _, client, connection, cancellation, standing, depth, token, drained, until } =
                 slot;
             let hold_age = slot.hold().map(|number| holds - number);
             (std::mem::discriminant(standing), hold_age, depth, token, drained, cancellation).hash(hasher);
-            until.map(|until| until - now.monotonic).hash(hasher);
+            until.map(time_left).hash(hasher);
             client.hash_state(now, hasher);
             if let Some(connection) = connection {
                 connection.hash_state(now.monotonic, client.requests_sent(), hasher);
             }
         }
-        // A task that hangs leaves its deadline behind. It is due when the task resumes, however long ago it passed.
-        let time_left = |deadline: i64| (deadline - now.monotonic).max(0);
         std::mem::discriminant(state).hash(hasher);
         match *state {
             State::Idle | State::Ready | State::Announced => {}

@@ -36,6 +36,8 @@ pub struct CriticalSection {
 pub struct Waiting {
     pub lock: LockId,
     pub since: Time,
+    /// The latest grant to an attempt of this acquire, unless a critical section has adopted it.
+    attempt_grant: Option<GrantId>,
 }
 
 /// The checker's view of one client.
@@ -62,8 +64,9 @@ pub struct ClientState {
 pub struct LockState {
     /// Each client's most recent grant, indexed by client id.
     pub latest_by_client: SmallVec<[Option<GrantId>; 4]>,
-    /// The most recent grant to any client.
-    pub newest: GrantId,
+    /// The grants that a property may refer to, oldest first. A client that takes the lock and rolls back forever keeps
+    /// only its latest grant here, so that the [ages](RunState::grant_age) of the others stay bounded.
+    grants: SmallVec<[GrantId; 4]>,
     /// The number of permits, if the lock is a semaphore.
     pub permits: Option<u32>,
 }
@@ -289,12 +292,18 @@ impl RunState {
         for (id, lock) in self.iter_locks() {
             // Even ended grants matter, because a client that enters without a lease is attributed to its latest grant.
             let latest = lock.latest_by_client.iter();
-            latest.for_each(|grant| grant.map(|grant| lock.newest.0 - grant.0).hash(hasher));
+            latest.for_each(|grant| grant.map(|grant| self.grant_age(id, grant)).hash(hasher));
             let leases = self.leases.of(id);
             leases.len().hash(hasher);
             for lease in leases {
                 let remaining = lease.expires_at.map(|expiry| expiry.since(now));
-                (lock.newest.0 - lease.grant.0, lease.holder, lease.mode, remaining, lease.holder_crashed_at.is_some())
+                (
+                    self.grant_age(id, lease.grant),
+                    lease.holder,
+                    lease.mode,
+                    remaining,
+                    lease.holder_crashed_at.is_some(),
+                )
                     .hash(hasher);
                 // The deadlock monitor reads this when a lease without a TTL is lost.
                 (lease.expires_at.is_none() && self.is_reply_pending(lease)).hash(hasher);
@@ -303,9 +312,9 @@ impl RunState {
         self.faults.hash_state(hasher);
     }
 
-    /// Returns the number of grants of `lock` that are newer than `grant`.
+    /// Returns the number of grants of `lock` that are newer than `grant`, and that a property may refer to.
     pub fn grant_age(&self, lock: LockId, grant: GrantId) -> u32 {
-        self.lock(lock).map_or(0, |state| state.newest.0.saturating_sub(grant.0))
+        self.lock(lock).map_or(0, |state| state.grants.iter().filter(|other| **other > grant).count() as u32)
     }
 
     /// Returns whether the holder is still waiting for the reply to the acquire that created `lease`.
@@ -349,7 +358,7 @@ impl RunState {
                 client.leave(|section| section.lock == *lock && section.hold == *hold)
             }
             ClientEvent::Lock { lock, event: LockEvent::Acquiring } => {
-                client.waiting = Some(Waiting { lock: *lock, since: now });
+                client.waiting = Some(Waiting { lock: *lock, since: now, attempt_grant: None });
             }
             ClientEvent::Lock { event: LockEvent::Acquired { .. } | LockEvent::Reentered { .. }, .. }
             | ClientEvent::Lock { event: LockEvent::AcquireFailed { .. }, .. } => client.waiting = None,
@@ -366,9 +375,16 @@ impl RunState {
 
     fn on_grant(&mut self, lock: LockId, grant: GrantId, holder: ClientId) {
         let Some(state) = self.locks.get_mut(usize::from(lock.0)) else { return };
-        state.newest = state.newest.max(grant);
+        state.grants.push(grant);
         let Some(client) = self.clients.get_mut(usize::from(holder.0)) else { return };
         state.latest_by_client[usize::from(holder.0)] = Some(grant);
+        if client.sections.iter().all(|section| section.lock != lock)
+            && let Some(waiting) = client.waiting.as_mut().filter(|waiting| waiting.lock == lock)
+            && let Some(rolled_back) = waiting.attempt_grant.replace(grant)
+            && self.leases.find(lock, rolled_back).is_none()
+        {
+            state.grants.retain(|other| *other != rolled_back);
+        }
         for section in client.sections.iter_mut().filter(|section| section.lock == lock) {
             section.grant = Some(grant);
         }

@@ -73,8 +73,16 @@ impl AnyLockClient {
     /// Times are relative to `now` and request IDs are relative to the latest request, so that the search recognizes
     /// the same state at a different time.
     pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
-        let hasher = RelativeHasher { origin: HashOrigin::WallClock, current: now.wall, hasher };
-        self.hash(&mut RelativeHasher { origin: HashOrigin::MonotonicClock, current: now.monotonic, hasher });
+        let hasher =
+            RelativeHasher { origin: HashOrigin::WallClock, current: now.wall, forgotten_before: None, hasher };
+        let memory = self.machine.as_dyn().memory(Instant(now.monotonic));
+        let forgotten_before = memory.map(|memory| now.monotonic.saturating_sub_unsigned(memory.0));
+        self.hash(&mut RelativeHasher {
+            origin: HashOrigin::MonotonicClock,
+            current: now.monotonic,
+            forgotten_before,
+            hasher,
+        });
     }
 
     /// Returns an upper bound on the request IDs used so far. Subtracting an ID from it gives the request's age.
@@ -170,7 +178,12 @@ impl Hash for AnyLockClient {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         // Each input overwrites `now` and `wall` before they are read, so they are left out of the hash.
         let Context { now: _, wall: _, renewal_starved, request_ids, outputs } = &self.context;
-        let hasher = &mut RelativeHasher { origin: HashOrigin::NextRequest, current: request_ids.next.into(), hasher };
+        let hasher = &mut RelativeHasher {
+            origin: HashOrigin::NextRequest,
+            current: request_ids.next.into(),
+            forgotten_before: None,
+            hasher,
+        };
         (renewal_starved, outputs.len()).hash(hasher);
         for output in outputs {
             match output {

@@ -86,7 +86,8 @@ impl Leases {
         let Leases { last_id, active } = self;
         last_id.hash(hasher);
         for (id, Lease { ttl, expiry }) in active.iter() {
-            (id, ttl, expiry.map(|expiry| expiry - now)).hash(hasher);
+            // An expired lease without keys stays until the next command, which removes it however old it is.
+            (id, ttl, expiry.map(|expiry| (expiry - now).max(0))).hash(hasher);
         }
         // Marks the end of the list.
         hasher.write_u8(0xff);

@@ -19,6 +19,7 @@ mod ineffective;
 mod lock_spec;
 mod model;
 mod network;
+mod old_requests;
 mod partition;
 mod plan;
 pub mod planner;

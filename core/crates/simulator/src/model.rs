@@ -168,6 +168,13 @@ impl Model {
         }
     }
 
+    /// See [`redis::Redis::hash_expired`].
+    pub(super) fn hash_expired_keys<H: Hasher>(&self, at: NodeContext<'_>, hasher: &mut H) {
+        if let Service::Redis(redis) = self.server(at.node) {
+            redis.hash_expired(at.local(), hasher);
+        }
+    }
+
     /// Hashes the state of the separate database.
     pub(super) fn hash_database<H: Hasher>(&self, now: Time, hasher: &mut H) {
         if let Some(database) = &self.database {

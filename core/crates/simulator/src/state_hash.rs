@@ -20,12 +20,13 @@ use locklab_history::wire::{ClientId, NodeId, Record, RequestId};
 use locklab_history::{Machine, Phase};
 use locklab_locks::Ownership;
 use locklab_resource::ResourceRequest;
-use locklab_scenario::Topology;
+use locklab_scenario::{FaultKind, Topology};
 
 use super::adversary::{
-    ActiveFault, Adversary, ArrivalState, DelayedMessage, EndWindow, FaultBudget, FaultClass, FaultEnd,
+    ActiveFault, Adversary, ArrivalState, DelayedMessage, EndWindow, FaultBudget, FaultClass, FaultEnd, InjectedFault,
 };
 use super::data::{DataRequest, DataState};
+use super::old_requests::OldRequestHasher;
 use super::sink::Sink;
 use super::state::{Blocked, ClientItem, ClientState, Message, NodeState, Pending};
 use super::world::World;
@@ -77,6 +78,7 @@ impl<S: Sink> World<Model, S> {
             reordered_at: _,  // Only decides what a choice costs.
             adversary,
         } = self;
+        let hasher = &mut OldRequestHasher::new(hasher, nodes.len());
         // Servers truncate time to milliseconds, so the offset within a millisecond affects when a new lease expires.
         ((now.0 % 1_000) as u16).hash(hasher);
         if self.uses_absolute_time() {
@@ -129,12 +131,25 @@ impl<S: Sink> World<Model, S> {
     /// Hashes the budget-dependent part of the state, as if the remaining fault budget were `budget`.
     pub fn hash_budget<H: Hasher>(&self, budget: FaultBudget, hasher: &mut H) {
         budget.hash(hasher);
+        if self.may_step_clock(budget) {
+            for (node, NodeState { clock, .. }) in self.node_ids().zip(&self.nodes) {
+                self.backend.hash_expired_keys(NodeContext { node, now: self.now, clock }, hasher);
+            }
+        }
         let Some(adversary) = &self.adversary else { return };
         // A pause of limited length may be taken to start as early as the client's last event. The time of that event
         // therefore matters only while the budget allows such a pause.
         if adversary.durations.bounds(FaultClass::Pause).is_some() && budget.count(FaultClass::Pause) > 0 {
             adversary.last_event_at.iter().for_each(|last_event_at| self.now.since(*last_event_at).hash(hasher));
         }
+    }
+
+    /// Returns whether a clock may still step: by the plan, by `budget`, or by a chosen fault that is about to start.
+    fn may_step_clock(&self, budget: FaultBudget) -> bool {
+        let is_due = |fault: &InjectedFault| fault.at >= self.now && matches!(fault.kind, FaultKind::ClockJump { .. });
+        !self.plan.faults.is_empty()
+            || budget.count(FaultClass::ClockStep) > 0
+            || self.injected_faults().iter().any(is_due)
     }
 
     fn hash_adversary<H: Hasher>(&self, adversary: &Adversary, hasher: &mut H) {

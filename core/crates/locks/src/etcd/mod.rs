@@ -124,6 +124,10 @@ impl LockProtocol for EtcdConfig {
         client.on_heartbeat_timer(cx);
     }
 
+    fn memory(client: &EtcdLock, now: Instant) -> Option<Span> {
+        client.session_memory(now, client.config.common.params.ttl)
+    }
+
     fn renewal_deadline(client: &EtcdLock) -> Option<Instant> {
         client.session_deadline()
     }

@@ -88,6 +88,14 @@ pub trait StateMachine {
         true
     }
 
+    /// Returns the age beyond which no [`Instant`] in the present state can make a difference, if there is one.
+    ///
+    /// With a 10 s lease, a reply that comes after 11 s is as useless as one that comes after an hour. A client that
+    /// waits for it forever therefore comes back to the same state.
+    fn memory(&self, _now: Instant) -> Option<Span> {
+        None
+    }
+
     /// See [`AnyLockClient::uses_absolute_time`](super::AnyLockClient::uses_absolute_time).
     fn uses_absolute_time(&self) -> bool {
         self.expires_by_client_clock()

@@ -39,6 +39,8 @@ impl Hash for LockRequestId {
 pub struct RelativeHasher<H> {
     pub origin: HashOrigin,
     pub current: i64,
+    /// All values below this one are hashed alike. See [`StateMachine::memory`](super::StateMachine::memory).
+    pub forgotten_before: Option<i64>,
     pub hasher: H,
 }
 
@@ -57,6 +59,7 @@ impl<H: Hasher> Hasher for RelativeHasher<H> {
         let distance = (pair as i64).saturating_sub(self.current);
         match self.origin {
             origin if pair >> u64::BITS != origin as u128 => self.hasher.write_u128(pair),
+            _ if self.forgotten_before.is_some_and(|limit| (pair as i64) < limit) => self.hasher.write_i64(i64::MIN),
             HashOrigin::MonotonicClock | HashOrigin::WallClock => self.hasher.write_i64(distance),
             // A request is hashed as its age, the number of IDs used since it was sent.
             HashOrigin::NextRequest => HashMark::Request((-distance) as u32).hash(&mut self.hasher),

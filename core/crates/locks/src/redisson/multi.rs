@@ -74,7 +74,12 @@ impl Hash for Child {
         let Child { client, request_ids, acquired } = self;
         acquired.hash(hasher);
         // A child has its own sequence of request IDs, so its requests are hashed relative to that sequence.
-        client.hash(&mut RelativeHasher { origin: HashOrigin::NextRequest, current: request_ids.next.into(), hasher });
+        client.hash(&mut RelativeHasher {
+            origin: HashOrigin::NextRequest,
+            current: request_ids.next.into(),
+            forgotten_before: None,
+            hasher,
+        });
     }
 }
 

@@ -224,6 +224,10 @@ impl<P: LockProtocol> StateMachine for ServiceClient<P> {
         earliest(self.pending.iter().map(|pending| pending.timeout_at).chain([foreground, renewal]))
     }
 
+    fn memory(&self, now: Instant) -> Option<Span> {
+        P::memory(self, now)
+    }
+
     fn is_idle(&self) -> bool {
         self.state == OperationState::Idle
     }

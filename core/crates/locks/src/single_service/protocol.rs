@@ -66,6 +66,11 @@ pub trait LockProtocol: Clone + Debug + Eq + Hash {
     /// Returns when [`Self::on_renewal_timer`] must next run.
     fn renewal_deadline(client: &ServiceClient<Self>) -> Option<Instant>;
 
+    /// See [`StateMachine::memory`](crate::machine::StateMachine::memory).
+    fn memory(_client: &ServiceClient<Self>, _now: Instant) -> Option<Span> {
+        None
+    }
+
     /// Handles the response to a renewal request.
     fn on_renew_response(
         client: &mut ServiceClient<Self>,

@@ -138,6 +138,13 @@ impl<P: SessionProtocol> ServiceClient<P> {
         earliest([next_heartbeat, self.session_timeout_at()])
     }
 
+    /// Implements [`LockProtocol::memory`], given the longest [`SessionProtocol::session_timeout`]. An overdue
+    /// heartbeat is never forgotten, because the later ones keep its phase.
+    pub fn session_memory(&self, now: Instant, longest_timeout: Span) -> Option<Span> {
+        let next_heartbeat = self.protocol_state.as_ref().and_then(|session| session.next_heartbeat);
+        next_heartbeat.is_none_or(|at| at >= now).then_some(longest_timeout.max(self.config.common().params.ttl))
+    }
+
     /// Returns when the client will assume that the session has expired. `None` if it already does, or never will.
     fn session_timeout_at(&self) -> Option<Instant> {
         let session = self.protocol_state.as_ref().filter(|session| session.next_heartbeat.is_some())?;

@@ -97,6 +97,10 @@ impl LockProtocol for ZooKeeperConfig {
         client.on_heartbeat_timer(cx);
     }
 
+    fn memory(client: &ZooKeeperLock, now: Instant) -> Option<Span> {
+        client.session_memory(now, client.config.loss_timeout)
+    }
+
     fn renewal_deadline(client: &ZooKeeperLock) -> Option<Instant> {
         client.session_deadline()
     }

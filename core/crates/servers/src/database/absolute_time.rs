@@ -8,6 +8,9 @@ use super::datum::{Datum, Type};
 use super::sql::{Predicate, ResultShape, SqlExpression, SqlStatement};
 use super::table::Table;
 
+/// In microseconds. Longer intervals could measure the age of the default timestamp, `to_timestamp(0)`.
+const YEAR: u64 = 365 * 24 * 3_600 * 1_000_000;
+
 impl Database {
     /// Returns whether a statement contains a timestamp, returns one or turns one into text.
     pub(super) fn depends_on_absolute_time(&self, statement: &SqlStatement) -> bool {
@@ -48,6 +51,7 @@ fn compared(filter: &[Predicate]) -> impl Iterator<Item = (&str, &SqlExpression)
 /// Returns whether assigning `operand` to `column`, or comparing the two, depends on the absolute time.
 fn is_absolute(table: &Table, column: &str, operand: &SqlExpression) -> bool {
     match operand {
+        SqlExpression::Literal(Datum::Interval(micros)) => micros.unsigned_abs() > YEAR,
         SqlExpression::Literal(value) => matches!(value, Datum::Timestamp(_)),
         // The model does not parse a quoted timestamp.
         SqlExpression::Quoted(_) => false,
@@ -78,6 +82,7 @@ mod tests {
             ("INSERT INTO t (id, owner) VALUES ('a', now())", true),
             ("SELECT due FROM t WHERE id = 'a'", true),
             ("DELETE FROM t WHERE due < to_timestamp(5)", true),
+            ("DELETE FROM t WHERE due < now() - interval '1700000004 seconds'", true),
         ] {
             let mut database = Database::default();
             for sql in ["CREATE TABLE t (id text PRIMARY KEY, owner text, due timestamptz)", statement] {

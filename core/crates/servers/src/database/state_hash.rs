@@ -4,7 +4,7 @@ use std::hash::{Hash, Hasher};
 
 use locklab_history::time::{LocalTime, Span};
 
-use super::datum::Datum;
+use super::datum::{Datum, Type};
 use super::session::{LockWait, Progress, Session, Sleep, SnapshotRow, Transaction};
 use super::sql::SqlStatement;
 use super::table::{Pending, Row, Table, Values};
@@ -37,9 +37,15 @@ impl Database {
                 hash_values(pending.as_ref().and_then(|pending| pending.values.as_ref()), now, hasher);
             }
         }
+        // The start of a transaction is the value of `now()`, which only a schema with timestamps has a use for.
+        let has_timestamps =
+            tables.values().any(|table| table.columns.iter().any(|column| column.kind == Type::Timestamp));
         for (id, session) in sessions.iter() {
             id.hash(hasher);
             session.hash_relative(now, settings.connection_mode, hasher);
+            if has_timestamps && let Some(transaction) = &session.transaction {
+                (now.wall - transaction.began).hash(hasher);
+            }
             self.hash_snapshot(session, now, hasher);
         }
         (sessions_opened, peer_sessions, idle_pool).hash(hasher);
@@ -73,8 +79,9 @@ impl Session {
         (peer, timeouts, orphaned, transaction.is_some(), waiting.is_some()).hash(hasher);
         sleep.map(|Sleep { since, duration }| (now.monotonic - since, duration)).hash(hasher);
         partitioned_at.map(|at| now.monotonic - at).hash(hasher);
-        if let Some(Transaction { kind, began, touched, idle_since, read_view }) = transaction {
-            (kind, now.wall - began, touched, read_view).hash(hasher);
+        if let Some(Transaction { kind, began: _, touched, idle_since, read_view }) = transaction {
+            // `Database::hash_relative` covers the start.
+            (kind, touched, read_view).hash(hasher);
             // A duration matters only while a timer measures it.
             idle_since.filter(|_| timeouts.idle > Span::ZERO).map(|at| now.monotonic - at).hash(hasher);
         }
@@ -97,6 +104,8 @@ fn hash_values(values: Option<&Values>, now: LocalTime, hasher: &mut impl Hasher
     values.is_some().hash(hasher);
     for value in values.iter().flat_map(|values| values.iter()) {
         match value {
+            // The default `to_timestamp(0)` is decades before any time of a run, and its age would never repeat.
+            Datum::Timestamp(0) => i64::MIN.hash(hasher),
             Datum::Timestamp(at) => (at - now.wall).hash(hasher),
             value => value.hash(hasher),
         }

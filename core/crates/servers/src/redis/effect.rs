@@ -44,6 +44,9 @@ impl ReplicationEntry {
     }
 }
 
+/// A key has expired once [`micros_until`] is this or less: its last millisecond is over.
+pub(super) const EXPIRED: i64 = -1_000;
+
 /// Returns the microseconds from `now` until `expires_at`, a wall-clock time in milliseconds.
 pub(super) fn micros_until(expires_at: Option<i64>, now: LocalTime) -> Option<i64> {
     expires_at.map(|at| at.saturating_mul(1_000).saturating_sub(now.wall))

@@ -183,7 +183,8 @@ impl Redis {
             scripting: _, // A cache.
         } = self;
         for (key, KeyEntry { value, expires_at, created_by, created }) in keys.iter() {
-            (key, value, created_by, effect::micros_until(*expires_at, now), last_created - created).hash(hasher);
+            let time_left = effect::micros_until(*expires_at, now).map(|left| left.max(effect::EXPIRED));
+            (key, value, created_by, time_left, last_created - created).hash(hasher);
         }
         // Marks the end of the keys.
         hasher.write_u8(0xff);
@@ -197,6 +198,13 @@ impl Redis {
         sessions.hash(hasher);
         waiting.hash(hasher);
         scripts.len().hash(hasher);
+    }
+
+    /// Hashes the ages of the expired keys, which stay for as long as the server is down. They matter only if its clock
+    /// can step back, so [`Redis::hash_state`] leaves them out.
+    pub fn hash_expired<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
+        let times_left = self.keys.iter().filter_map(|(_, entry)| effect::micros_until(entry.expires_at, now));
+        times_left.filter(|left| *left <= effect::EXPIRED).for_each(|left| left.hash(hasher));
     }
 
     /// Hashes how far each caller's next WAIT must wait, given that all replicas have reached the offset `replicated`.

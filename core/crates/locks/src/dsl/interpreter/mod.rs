@@ -428,6 +428,17 @@ impl StateMachine for Interpreter {
         earliest(active.map(renewal).chain([foreground]))
     }
 
+    fn memory(&self, _now: Instant) -> Option<Span> {
+        if self.program.reads_elapsed || self.holds.iter().any(|hold| hold.renewal != Renewal::Off) {
+            return None;
+        }
+        let lease = match &self.state {
+            State::Running(Operation::Acquire(attempt, _), _) if self.program.has_lease => attempt.acquisition.ttl,
+            _ => Span::ZERO,
+        };
+        Some(lease.max(self.program.params.timeout.unwrap_or_default()))
+    }
+
     fn is_idle(&self) -> bool {
         self.state == State::Idle
     }
