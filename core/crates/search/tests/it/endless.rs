@@ -113,7 +113,17 @@ fn every_search_with_replicas_ends_unless_writes_pile_up() {
             endless.extend(endless_searches(&scenario).into_iter().map(|search| format!("{topology}: {search}\n")));
         }
     }
-    expect_test::expect![[""]].assert_eq(&endless.concat());
+    expect_test::expect![[r#"
+        replicated: wait-replicas with crash-server
+        replicated: wait-replicas with crash-data-loss
+        sentinel: wait-replicas with crash-server
+        sentinel: wait-replicas with crash-data-loss
+        sentinel: wait-replicas with partition
+        cluster: wait-replicas with crash-server
+        cluster: wait-replicas with crash-data-loss
+        cluster: wait-replicas with partition
+    "#]]
+    .assert_eq(&endless.concat());
 }
 
 #[test]

@@ -182,7 +182,7 @@ fn summary(search: &Search) -> String {
 fn pause_gives_replayable_counterexamples() {
     let search = search("token-lua", "pause=1", &Property::ALL);
     expect_test::expect![[r#"
-        927 states
+        925 states
         mutual-exclusion: violated at 0.45s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
         no-overrun: violated at 0.401s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
         no-stale-write: violated at 0.450001s by [{ pause = "A", for = "300.001ms", at = "A.before-write" }] [] until None
@@ -287,7 +287,7 @@ events = ["A.acquired"]
 #[test]
 fn session_ending_crash_is_reordered_with_simultaneous_events() {
     expect_test::expect![[r#"
-        132 states
+        130 states
         no-stale-write: violated at 0.004s by [{ crash = "A", at = "4ms" }] [(0, 1), (2, 1), (3, 1)] until None
     "#]]
     .assert_eq(&summary(&search_in(SESSIONS, "advisory-lock", "crash=1", &[Property::NoStaleWrite])));
@@ -298,7 +298,7 @@ fn session_ending_crash_is_reordered_with_simultaneous_events() {
 fn fencing_protects_data_from_pauses_and_crashes() {
     let data = [Property::NoStaleWrite, Property::NoLostUpdate, Property::MutualExclusion, Property::NoOverrun];
     expect_test::expect![[r#"
-        6713 states
+        6570 states
         no-stale-write: holds
         no-lost-update: holds
         mutual-exclusion: violated at 0.45s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
