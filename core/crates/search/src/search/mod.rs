@@ -7,8 +7,8 @@
 //! states.
 //!
 //! Branches are explored in layers of increasing [`Cost`]: fewest faults first, then fewest scheduling changes.
-//! The earliest violation in the first layer that has any is a minimal counterexample. Until it knows of a violation, the
-//! search only *scouts* for one, which takes fewer steps: see `stage`.
+//! The earliest violation in the first layer that has any is a minimal counterexample. Until it knows of a violation,
+//! the search only *scouts* for one, which takes fewer steps: see `stage`.
 //!
 //! # Absolute time
 //!

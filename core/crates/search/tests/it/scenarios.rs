@@ -7,10 +7,10 @@ use locklab_locks::LockSpec;
 use locklab_scenario::{Scenario, library};
 use locklab_search::{Search, SearchAnswer, SearchProgress, scenario_budget};
 
-const MAX_STATES: usize = 16_000;
+const MAX_STATES: usize = 14_000;
 
 /// The most runs that `unsearched.txt` may excuse, so that updating that file cannot hide a search that has grown.
-const MAX_UNSEARCHED: usize = 31;
+const MAX_UNSEARCHED: usize = 23;
 
 #[test]
 #[ignore = "slow; run by cargo xtask test --all"]
@@ -43,8 +43,10 @@ fn search_misses_no_violation_of_a_built_in_scenario() {
 fn missed(scenario: &Scenario, lock: &LockSpec, violated: &[Property]) -> Result<Vec<Property>, &'static str> {
     let budget = scenario_budget(scenario).map_err(|_| "a search cannot inject one of its faults")?;
     let mut search = Search::new(scenario, lock, budget, violated).expect("the search starts");
-    if search.advance(MAX_STATES) == SearchProgress::Running {
-        return Err("too many states for this test");
+    while search.advance(500) == SearchProgress::Running {
+        if search.states() >= MAX_STATES {
+            return Err("too many states for this test");
+        }
     }
     let missed = search.answers().filter(|(_, answer)| matches!(answer, SearchAnswer::Holds | SearchAnswer::NotTested));
     Ok(missed.map(|(property, _)| property).collect())
