@@ -77,7 +77,7 @@ fn the_lock_and_its_use_are_repaired_first() {
         ("long-lease", ""),
         ("loser-unlocks", "repair-lock unlock-if-held version"),
         ("row-deadlock", "row-order retry"),
-        ("slow-provider", "renew (risk)"),
+        ("slow-provider", "lock=for-update (risk)"),
     ]);
 }
 
