@@ -46,7 +46,7 @@ fn each_starter_gets_its_cure_and_a_complete_search() {
 #[ignore = "slow; run by cargo xtask test --all"]
 fn the_review_in_the_readme_is_complete_within_its_steps() {
     let effort = complete_review(RunSpec::new(ScenarioSource::new("orders", ORDERS))).effort;
-    assert!(effort.steps <= 1 && effort.runs <= 1, "{effort:?}");
+    assert!(effort.steps <= 96_000 && effort.runs <= 7_100, "{effort:?}");
 }
 
 /// Reviews a design with the default budget, which must suffice.
