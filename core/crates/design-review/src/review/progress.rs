@@ -2,7 +2,7 @@
 //!
 //! The number of tasks is not known in advance. So each [`Phase`] gets a part of what is left of the progress bar, and
 //! divides it among its open tasks. Say that the confirmation starts at 50%. It gets 60% of the rest, up to 80%, and
-//! each of 15 attacks moves the bar by 2%. If one of them refutes the leader, the new search gets its part of the last
+//! each of 15 attacks moves the bar by about 2%. If one of them refutes the leader, the new search gets its part of the last
 //! 20%. The bar thus never goes backwards, and is never full.
 
 use super::{CURRENT, Review, Stage};
@@ -55,8 +55,9 @@ impl ProgressMeter {
             (self.phase, self.phase_end, self.phase_tasks) = (phase, phase.end(self.position), 0);
         }
         self.phase_tasks += tasks;
-        let open_tasks = self.open_tasks(review).max(tasks).max(1);
-        let share = (self.phase_end - self.position) / open_tasks as u64;
+        // One share is kept for tasks that the estimate lacks.
+        let shares = self.open_tasks(review).max(tasks) + 1;
+        let share = (self.phase_end - self.position) / shares as u64;
         self.position += share * tasks as u64;
         share
     }
