@@ -5,6 +5,7 @@ use locklab_core::checker::{Harm, Property, Target, check};
 use locklab_core::choices::Choices;
 use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{DesignRequest, LockNeed, MeasuredSystem, review_design};
+use locklab_core::locks::Unreliability;
 use locklab_core::scenario::{Scenario, set};
 use locklab_core::search::{Arrivals, Search, SearchAnswer, SearchOptions};
 use locklab_core::simulator::{FaultBudget, FaultClass};
@@ -68,6 +69,7 @@ fn need(scenario: &Scenario) -> LockNeed {
 fn a_guard_makes_the_lock_unneeded() {
     assert_eq!(need(&scenario("")), DAMAGE);
     assert_eq!(need(&scenario(VERSION)), LockNeed::Unneeded);
+    assert_eq!(need(&scenario("guard=version")), LockNeed::ForConflicts);
 }
 
 #[test]
@@ -97,20 +99,43 @@ fn each_failure_of_a_lock_is_tried_where_the_real_one_can_have_it() {
     }
 }
 
-/// The rival times out on the row, after its call, only if the holder's `unlock` holds up the commit.
+/// With these start times, the requests meet only if the first has to wait for its lock.
 #[test]
 fn a_lock_can_delay_a_client() {
-    let need_of = |steps| need(&design(steps, &[LEDGER, "stored_in=postgresql ; timeout=5s"]));
-    assert_eq!(need_of("lock, call, begin, atomic, commit, unlock"), LockNeed::Unneeded);
-    assert_ne!(need_of("lock, call, begin, atomic, unlock, commit"), LockNeed::Unneeded);
+    let overlaps = |steps| {
+        let design = design(steps, &["B.starts=10s"]);
+        let lock = design.lock.spec().unwrap().unreliable(Unreliability::Overlap);
+        let mut search = Search::new(&design, &lock, FaultBudget::default(), &Property::INTEGRITY).unwrap();
+        search.advance(5_000);
+        search.answers().any(|(_, answer)| matches!(answer, SearchAnswer::Violated(_)))
+    };
+    assert!(!overlaps("read, write, lock, unlock"));
+    assert!(overlaps("read, lock, write, unlock"));
+    assert!(overlaps("lock, read, 1s, write, unlock"));
 }
 
 #[test]
-fn the_lock_is_needed_if_the_clients_in_the_file_use_up_the_attempts() {
-    let need_of =
-        |clients| need(&design("lock, call, read, 1s, write, unlock", &[VERSION, "write_attempts=2", clients]));
-    assert_eq!(need_of("A.count=1"), LockNeed::Unneeded);
-    assert!(matches!(need_of("A.count=3"), LockNeed::Against(_)));
+fn a_design_does_not_depend_on_a_lock_whose_delay_does_the_harm() {
+    let waits_with_row =
+        design("call, begin, atomic, lock, unlock, commit", &[LEDGER, "stored_in=postgresql ; timeout=5s"]);
+    assert_eq!(need(&waits_with_row), LockNeed::Unknown);
+}
+
+#[test]
+fn two_requests_prove_nothing_where_more_can_do_harm() {
+    let queue = "stored_in=postgresql ; timeout=3s";
+    for (steps, settings, expected) in [
+        ("lock, call, read, 1s, write, unlock", [VERSION, "write_attempts=2"], LockNeed::Unknown),
+        ("lock, read, 1s, write, call, unlock", [VERSION, "write_attempts=2"], LockNeed::Unneeded),
+        ("lock, call, begin, atomic, 2s, commit, unlock", [LEDGER, queue], LockNeed::Unknown),
+        ("lock, begin, atomic, 2s, commit, call, unlock", [LEDGER, queue], LockNeed::Unneeded),
+    ] {
+        assert_eq!(need(&design(steps, &settings)), expected, "{steps}");
+    }
+    let crowd = design("lock, call, read, 1s, write, unlock", &[VERSION, "write_attempts=2 ; A.count=3"]);
+    assert!(matches!(need(&crowd), LockNeed::Against(_)));
+    let stamped = design("lock, read, write, unlock", &[LEDGER, "guard=timestamp ; network.latency=100us..5ms"]);
+    assert!(matches!(need(&stamped), LockNeed::Against(_) | LockNeed::Unknown));
 }
 
 #[test]
@@ -131,7 +156,7 @@ fn no_failure_of_the_real_lock_damages_a_random_design_that_does_not_need_it() {
     for _ in 0..60 {
         let design = random_design(runner);
         let (run, is_refuted) = (damaging_run(&design, runner), search_finds_damage(&design));
-        if need(&design) == LockNeed::Unneeded {
+        if matches!(need(&design), LockNeed::Unneeded | LockNeed::ForConflicts) {
             assert_eq!((&run, is_refuted), (&None, false), "{}", design.to_toml());
             passed += 1;
         }
@@ -162,6 +187,7 @@ fn damaging_run(design: &Scenario, runner: &mut TestRunner) -> Option<String> {
             format!("fault=[{}]", faults.join(",")),
             format!("B.starts={}ms", pick(0..3_000, runner)),
             "retry=100ms".to_owned(),
+            "network.latency=300ms".to_owned(),
         ];
         let text = settings.iter().fold(text.clone(), |text, setting| set(&text, setting).unwrap());
         let attack = Scenario::parse("attack", &text).unwrap();

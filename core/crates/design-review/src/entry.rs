@@ -102,7 +102,8 @@ impl ReviewedSystem {
 
     /// Returns whether the design [does not need its lock](LockNeed::Unneeded), and no run has damaged its data.
     pub(super) fn survives_failure_of_lock(&self) -> bool {
-        self.lock_need == Some(LockNeed::Unneeded) && !self.findings.iter().any(ConditionResult::has_damage)
+        matches!(self.lock_need, Some(LockNeed::Unneeded | LockNeed::ForConflicts))
+            && !self.findings.iter().any(ConditionResult::has_damage)
     }
 
     /// Returns whether the lease runs out during the work.

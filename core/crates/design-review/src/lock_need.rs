@@ -7,8 +7,9 @@
 use locklab_checker::{Harm, Property};
 use locklab_edits::System;
 use locklab_edits::role::roles;
+use locklab_history::ClientStep;
 use locklab_locks::{LockSpec, Unreliability};
-use locklab_scenario::{ResourceStore, Scenario, Topology};
+use locklab_scenario::{ClientSettings, ResourceStore, Scenario, Topology};
 use locklab_simulator::FaultClass;
 
 use super::attack::Attack;
@@ -33,8 +34,10 @@ const FAULTS_OF_THE_LOCK: [FaultClass; 9] = [
 /// Whether a design needs its lock, if nothing else fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LockNeed {
-    /// No failure of the lock does harm, apart from requests that fail or wait.
+    /// No failure of the lock does harm, apart from the requests that it turns away or holds up.
     Unneeded,
+    /// The same, but a conflict can then make a valid request fail, before it has done anything.
+    ForConflicts,
     /// Two clients that hold the lock together can do this harm.
     Against(Harm),
     /// Neither was shown.
@@ -53,21 +56,18 @@ impl MeasuredSystem {
         let overlap = ModelCheck { measured: self, lock, attack: Attack::NoFault, properties, max_states };
         match overlap.run(is_stopped) {
             Checked::Confirmed => {}
-            Checked::CutShort => return LockNeed::Unknown,
-            Checked::Refuted(trial) => {
+            Checked::Refuted(trial) if trial.scenario.faults.is_empty() => {
                 return trial.outcome.harms.first().map_or(LockNeed::Unknown, |harm| LockNeed::Against(*harm));
             }
+            // Harm that takes a late answer may be the lock's own doing.
+            Checked::Refuted(_) | Checked::CutShort => return LockNeed::Unknown,
         }
-        if let Some(need) = need_in_crowd(&System {
-            lock: lock.clone(),
-            scenario: without_lock_servers(system.scenario.clone()),
-            ..system.clone()
-        }) {
-            return need;
-        }
-        match !shares_server_with_data(system) && overlap.holds_if_lock_fails(is_stopped) {
-            true => LockNeed::Unneeded,
-            false => LockNeed::Unknown,
+        let scenario = without_lock_servers(system.scenario.clone());
+        match need_in_crowd(&System { lock: lock.clone(), scenario, ..system.clone() }) {
+            need @ (LockNeed::Against(_) | LockNeed::Unknown) => need,
+            _ if shares_server_with_data(system) || more_rivals_can_do_more(system) => LockNeed::Unknown,
+            need if overlap.holds_if_lock_fails(is_stopped) => need,
+            _ => LockNeed::Unknown,
         }
     }
 }
@@ -95,18 +95,56 @@ fn worst_stand_in(System { lock, scenario, .. }: &System) -> LockSpec {
     }
 }
 
-/// Runs all of the file's clients with a lock that excludes nobody, and returns `None` if that does no harm.
-///
-/// A search has two clients. Four can use up the three attempts of one that has already made its call.
-fn need_in_crowd(system: &System) -> Option<LockNeed> {
+/// Runs all of the file's clients with a lock that excludes nobody.
+fn need_in_crowd(system: &System) -> LockNeed {
     let as_written = Scenario { faults: Vec::new(), ..system.scenario.clone() };
     let rushes = roles(system).into_iter().map(|role| Crowd::Rush(role.id).scenario(system));
-    [as_written].into_iter().chain(rushes).find_map(|scenario| {
-        let Ok(history) = system.simulate(&scenario) else { return Some(LockNeed::Unknown) };
-        let outcome = judge_only(&history, &|harm| !matches!(harm, Harm::FailedRequest | Harm::MissedRun));
-        let harm = outcome.harms.first().copied();
-        harm.map(LockNeed::Against).or(outcome.outdated_read.is_some().then_some(LockNeed::Unknown))
-    })
+    let mut need = LockNeed::Unneeded;
+    for scenario in [as_written].into_iter().chain(rushes) {
+        let Ok(history) = system.simulate(&scenario) else { return LockNeed::Unknown };
+        let outcome = judge_only(&history, &|harm| harm != Harm::MissedRun);
+        match outcome.harms.iter().find(|harm| **harm != Harm::FailedRequest) {
+            Some(harm) => return LockNeed::Against(*harm),
+            None if outcome.outdated_read.is_some() => return LockNeed::Unknown,
+            None if outcome.harms.contains(&Harm::FailedRequest) => need = LockNeed::ForConflicts,
+            None => {}
+        }
+    }
+    need
+}
+
+/// Returns whether a search of two requests says too little about a lock that lets any number in.
+///
+/// Two rivals can bring an old timestamp back. Enough of them use up any number of attempts, outlast any timeout in
+/// the queue for a row, and form longer deadlocks. That matters only to a request that has already had an effect.
+fn more_rivals_can_do_more(system: &System) -> bool {
+    let scenario = &system.scenario;
+    let has_timestamps = scenario.resources.iter().any(|it| it.guard_for(&system.lock).uses_clock());
+    let can_be_stopped =
+        |client: &ClientSettings| client.write_attempts.is_some() || scenario.has_step(ClientStep::Begin);
+    has_timestamps
+        || scenario.clients.iter().any(|client| can_be_stopped(client) && competes_after_effect(client, scenario))
+}
+
+/// Returns whether a step needs a row after an effect that no rollback undoes. That is so in `call, write` and in
+/// `write a, write b`, but not in `begin, write a, write b, commit, call`.
+fn competes_after_effect(client: &ClientSettings, scenario: &Scenario) -> bool {
+    let is_in_database = |step: &ClientStep| {
+        let cell = step.cell(client.cell).and_then(|cell| scenario.cell(cell));
+        cell.is_some_and(|(_, resource)| resource.stored_in == ResourceStore::Database)
+    };
+    let (mut is_in_transaction, mut has_effect) = (false, false);
+    for step in &client.steps {
+        if has_effect && (step.is_update() || matches!(step, ClientStep::Read { for_update: true, .. })) {
+            return true;
+        }
+        match step {
+            ClientStep::Begin => is_in_transaction = true,
+            ClientStep::Commit | ClientStep::Call => has_effect = true,
+            _ => has_effect |= step.is_update() && !(is_in_transaction && is_in_database(step)),
+        }
+    }
+    false
 }
 
 fn shares_server_with_data(system: &System) -> bool {

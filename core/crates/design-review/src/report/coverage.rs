@@ -4,7 +4,7 @@ use locklab_i18n::{Text, tr};
 use locklab_simulator::Plan;
 
 use super::risk::{harm_phrase, mode_names};
-use super::wording::join_with_or;
+use super::wording::{join_with_or, paragraph};
 use crate::{Condition, ConditionResult, LockNeed, Review, ReviewedSystem};
 
 /// Says what the lock is good for, if that is known.
@@ -16,16 +16,19 @@ pub(super) fn role_of_lock(review: &Review, design: &ReviewedSystem) -> Option<T
                 tr!("The design depends on the lock, whose failure can {harm}.", harm = harm_phrase(harm, design))
             })
         }
-        LockNeed::Unneeded if design.survives_failure_of_lock() && review.is_confirmed(design) => {
-            Some(match &design.needs_lock_under[..] {
+        need if design.survives_failure_of_lock() && review.is_confirmed(design) => {
+            let safety = match &design.needs_lock_under[..] {
                 [] => tr!("The data is safe even if the lock fails completely; the lock only reduces conflicts."),
                 conditions => tr!(
                     "A failure of the lock alone cannot damage the data, but keep the lock in case of {faults}.",
                     faults = names(review, design, conditions)
                 ),
-            })
+            };
+            let price = (need == LockNeed::ForConflicts)
+                .then(|| tr!("Without the lock, a conflict can make a valid request fail."));
+            Some(paragraph([safety].into_iter().chain(price)))
         }
-        LockNeed::Unneeded | LockNeed::Unknown => None,
+        LockNeed::Unneeded | LockNeed::ForConflicts | LockNeed::Unknown => None,
     }
 }
 
