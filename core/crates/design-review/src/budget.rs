@@ -4,6 +4,13 @@ use std::ops::AddAssign;
 
 use serde::{Deserialize, Serialize};
 
+/// The limit on the states of a search that has no hope of being complete: it has met a run that neither ends nor
+/// repeats, or another search of the same design has run out of states. It still finds the simple counterexamples.
+pub(super) const STATES_IF_INCOMPLETE: usize = 10_000;
+
+/// The steps that a search may take for each state of its limit. This ends one that mostly revisits states.
+const STEPS_PER_STATE: u64 = 10;
+
 /// An amount of work.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Effort {
@@ -24,6 +31,13 @@ pub struct Budget {
     pub states: usize,
     /// The states for one design and one kind of fault. A search that needs more is cut short.
     pub states_per_fault: usize,
+}
+
+impl Effort {
+    /// Returns whether this uses up a limit on states.
+    pub(super) fn reaches(self, states: usize) -> bool {
+        self.states >= states || self.steps >= states as u64 * STEPS_PER_STATE
+    }
 }
 
 impl Budget {

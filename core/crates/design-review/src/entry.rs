@@ -35,6 +35,8 @@ pub struct ReviewedSystem {
     pub(super) withstood: Vec<Attack>,
     /// The conditions of those that were cut short.
     pub cut_short: Vec<Condition>,
+    /// Whether one of them was cut short after much of its budget, so that the others are likely to be too.
+    pub(super) is_too_large: bool,
     /// Whether it needs its lock, once that has been asked.
     pub lock_need: Option<LockNeed>,
     /// The conditions that had to be searched with the real lock, although a failure of the lock alone does no harm.
@@ -73,6 +75,7 @@ impl ReviewedSystem {
             regressions: 0,
             withstood: Vec::new(),
             cut_short: Vec::new(),
+            is_too_large: false,
             lock_need: None,
             needs_lock_under: Vec::new(),
             is_candidate: false,

@@ -13,20 +13,14 @@ use locklab_scenario::Scenario;
 use locklab_search::{Arrivals, Bound, Counterexample, Search, SearchAnswer, SearchOptions, SearchProgress};
 
 use super::attack::Attack;
-use super::budget::Effort;
+use super::budget::{Effort, STATES_IF_INCOMPLETE};
 use super::judgement::{MissedJob, with_severity};
 use super::subject::MeasuredSystem;
 use super::trial::{Origin, Trial, stagger};
 use super::workload::Workload;
 
-/// The steps that a search may take for each state of its limit. This ends one that mostly revisits states.
-const STEPS_PER_STATE: u64 = 20;
-
 /// The states between two checks of the limit.
 const STRIDE: usize = 250;
-
-/// The limit on the states of a search that has met a run which neither ends nor repeats, and so cannot be complete.
-const STATES_IF_ENDLESS: usize = 10_000;
 
 /// The result of an [`Attack`].
 #[derive(Debug)]
@@ -105,9 +99,9 @@ impl ModelCheck<'_> {
             let (progress, effort) = advance(&mut search);
             spent += effort;
             if has_endless_run(&search) {
-                limit = limit.min(STATES_IF_ENDLESS);
+                limit = limit.min(STATES_IF_INCOMPLETE);
             }
-            let is_used_up = spent.states >= limit || spent.steps >= limit as u64 * STEPS_PER_STATE;
+            let is_used_up = spent.reaches(limit);
             is_over = is_stopped(effort) || is_used_up || progress == SearchProgress::Done;
         }
     }

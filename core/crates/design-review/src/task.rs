@@ -5,7 +5,7 @@ use std::sync::Arc;
 use locklab_checker::Harm;
 
 use super::attack::Attack;
-use super::budget::Effort;
+use super::budget::{Effort, STATES_IF_INCOMPLETE};
 use super::model_check::{Checked, ModelCheck};
 use super::{Condition, ConditionResult, Criteria, LockNeed, MeasuredSystem, ReviewedSystem, Throughput, Trial};
 
@@ -105,7 +105,9 @@ impl Tester<'_> {
     fn model_check(&mut self, measured: &MeasuredSystem, attack: Attack) -> Outcome {
         let (entry, lock) = (self.entry, &measured.system.lock);
         let properties = &entry.claims(attack, self.criteria);
-        let check = ModelCheck { measured, lock, attack, properties, max_states: self.states_per_fault };
+        let max_states =
+            if entry.is_too_large { self.states_per_fault.min(STATES_IF_INCOMPLETE) } else { self.states_per_fault };
+        let check = ModelCheck { measured, lock, attack, properties, max_states };
         let is_stopped = &mut |effort| self.spend(effort);
         if entry.survives_failure_of_lock() && check.holds_if_lock_fails(is_stopped) {
             return Outcome::HoldsIfLockFails(attack);

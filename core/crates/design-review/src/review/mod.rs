@@ -23,6 +23,9 @@ use super::{Alternative, Condition, ConditionResult, Criteria, MeasuredSystem, R
 /// The index of the user's own system among the entries.
 const CURRENT: usize = 0;
 
+/// The attacks that run at once. A counterexample, or a search that is too large, then saves the work of the others.
+const ATTACKS_PER_BATCH: usize = 4;
+
 /// What a review covers.
 #[derive(Clone, Debug, Default)]
 pub struct Scope {
@@ -160,7 +163,11 @@ impl Review {
             }
             Outcome::LockNeed(need) => entry.lock_need = Some(need),
             Outcome::HoldsIfLockFails(attack) => entry.withstood.push(attack),
-            Outcome::ModelCheck(attack, checked) => self.record_model_check(index, attack, checked),
+            Outcome::ModelCheck(attack, checked) => {
+                entry.is_too_large |=
+                    matches!(checked, Checked::CutShort) && effort.reaches(self.scope.budget.states_per_fault / 2);
+                self.record_model_check(index, attack, checked);
+            }
         }
         self.entries[index].update_rank(&self.criteria);
     }
@@ -452,7 +459,7 @@ impl Review {
             _ if entry.lock_need.is_none() && entry.system.takes_lock() && !entry.withstood.is_empty() => {
                 vec![Test::LockNeed]
             }
-            attacks => attacks.iter().copied().map(Test::ModelCheck).collect(),
+            attacks => attacks.iter().copied().take(ATTACKS_PER_BATCH).map(Test::ModelCheck).collect(),
         };
         tests.into_iter().map(|test| Task { entry: index, test }).collect()
     }
