@@ -150,8 +150,8 @@ pub trait LockClient {
         None
     }
 
-    /// Returns whether the client also wants an [`Input::Timer`] before and during each step of its holder, as a chance to
-    /// report a loss.
+    /// Returns whether the client also wants an [`Input::Timer`] before and during each step of its holder, as a chance
+    /// to report a loss.
     fn wakes_at_each_step(&self) -> bool {
         false
     }

@@ -44,7 +44,8 @@ enum Question {
 }
 
 impl LockSpec {
-    /// Returns a stand-in with this lock's settings that sends no commands, and gives the answers that a search chooses.
+    /// Returns a stand-in with this lock's settings that sends no commands, and gives the answers that a search
+    /// chooses.
     pub fn unreliable(&self, unreliability: Unreliability) -> LockSpec {
         let build: fn(&Params, Identity) -> AnyLockClient = match unreliability {
             Unreliability::Overlap => |_, _| UnreliableLock::client(Unreliability::Overlap),
