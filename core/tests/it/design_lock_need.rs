@@ -134,7 +134,10 @@ fn two_requests_prove_nothing_where_more_can_do_harm() {
     }
     let crowd = design("lock, call, read, 1s, write, unlock", &[VERSION, "write_attempts=2 ; A.count=3"]);
     assert!(matches!(need(&crowd), LockNeed::Against(_)));
-    let stamped = design("lock, read, write, unlock", &[LEDGER, "guard=timestamp ; network.latency=100us..5ms"]);
+    let stamped = design(
+        "lock, read, write, unlock",
+        &[LEDGER, "stored_in=postgresql ; guard=timestamp ; network.latency=100us..5ms"],
+    );
     assert!(matches!(need(&stamped), LockNeed::Against(_) | LockNeed::Unknown));
 }
 
@@ -163,9 +166,8 @@ fn no_failure_of_the_real_lock_damages_a_random_design_that_does_not_need_it() {
         damaged_in_runs += usize::from(run.is_some());
         damaged_in_search += usize::from(is_refuted);
     }
-    let counts = [passed, damaged_in_runs, damaged_in_search];
-    println!("passed, damaged in runs, damaged in a search: {counts:?}");
-    assert!(counts.iter().all(|count| *count >= 15), "both answers must be common");
+    assert!(passed >= 15 && damaged_in_search >= 15, "{passed} passed and {damaged_in_search} were damaged");
+    assert!(damaged_in_runs * 2 >= damaged_in_search, "the runs are too weak: they damaged {damaged_in_runs}");
 }
 
 fn random_design(runner: &mut TestRunner) -> Scenario {
