@@ -123,12 +123,13 @@ fn a_design_does_not_depend_on_a_lock_whose_delay_does_the_harm() {
 
 #[test]
 fn two_requests_prove_nothing_where_more_can_do_harm() {
-    let queue = "stored_in=postgresql ; timeout=3s";
+    let (queue, impatient) = ("stored_in=postgresql", "stored_in=postgresql ; timeout=3s");
     for (steps, settings, expected) in [
         ("lock, call, read, 1s, write, unlock", [VERSION, "write_attempts=2"], LockNeed::Unknown),
         ("lock, read, 1s, write, call, unlock", [VERSION, "write_attempts=2"], LockNeed::Unneeded),
         ("lock, call, begin, atomic, 2s, commit, unlock", [LEDGER, queue], LockNeed::Unknown),
         ("lock, begin, atomic, 2s, commit, call, unlock", [LEDGER, queue], LockNeed::Unneeded),
+        ("lock, begin, atomic, 2s, commit, call, unlock", [LEDGER, impatient], LockNeed::Unknown),
     ] {
         assert_eq!(need(&design(steps, &settings)), expected, "{steps}");
     }

@@ -115,15 +115,15 @@ fn need_in_crowd(system: &System) -> LockNeed {
 
 /// Returns whether a search of two requests says too little about a lock that lets any number in.
 ///
-/// Two rivals can bring an old timestamp back. Enough of them use up any number of attempts, outlast any timeout in
-/// the queue for a row, and form longer deadlocks. That matters only to a request that has already had an effect.
-fn more_rivals_can_do_more(system: &System) -> bool {
-    let scenario = &system.scenario;
-    let has_timestamps = scenario.resources.iter().any(|it| it.guard_for(&system.lock).uses_clock());
-    let can_be_stopped =
-        |client: &ClientSettings| client.write_attempts.is_some() || scenario.has_step(ClientStep::Begin);
-    has_timestamps
-        || scenario.clients.iter().any(|client| can_be_stopped(client) && competes_after_effect(client, scenario))
+/// Two rivals can bring an old timestamp back, and a queue of transactions for a row outlasts any timeout. Enough
+/// rivals also use up any number of attempts, and form longer deadlocks. The request that they stop knows that its
+/// step has failed, so that matters only if it has already had an effect.
+fn more_rivals_can_do_more(System { scenario, lock, .. }: &System) -> bool {
+    let has_transactions = scenario.has_step(ClientStep::Begin);
+    let can_be_stopped = |client: &&ClientSettings| client.write_attempts.is_some() || has_transactions;
+    scenario.resources.iter().any(|resource| resource.guard_for(lock).uses_clock())
+        || (has_transactions && scenario.lock.timeout.is_some())
+        || scenario.clients.iter().filter(can_be_stopped).any(|client| competes_after_effect(client, scenario))
 }
 
 /// Returns whether a step needs a row after an effect that no rollback undoes. That is so in `call, write` and in
