@@ -35,7 +35,7 @@ fn each_starter_gets_its_cure_and_a_complete_search() {
             "token-refresh" => "renew (risk)",
             other => panic!("what is the cure for {other}?"),
         };
-        let report = complete_review(RunSpec::from(&starter.harmful.scenario()));
+        let report = complete_review(&DesignRequest::new(RunSpec::from(&starter.harmful.scenario())));
         let edits = Vec::from_iter(report.recommendation.edits.iter().map(|edit| &*edit.id));
         assert_eq!(edits.join(" ") + if report.recommendation.passes { "" } else { " (risk)" }, cure);
     }
@@ -45,13 +45,26 @@ fn each_starter_gets_its_cure_and_a_complete_search() {
 #[test]
 #[ignore = "slow; run by cargo xtask test --all"]
 fn the_review_in_the_readme_is_complete_within_its_steps() {
-    let effort = complete_review(RunSpec::new(ScenarioSource::new("orders", ORDERS))).effort;
+    let effort = complete_review(&DesignRequest::new(RunSpec::new(ScenarioSource::new("orders", ORDERS)))).effort;
     assert!(effort.steps <= 96_000 && effort.runs <= 7_100, "{effort:?}");
 }
 
+/// A third of this lease is no whole number of milliseconds, and the locks round it differently.
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn a_search_with_endless_polls_and_renewals_is_complete() {
+    for (lock, fault) in [
+        ("lock.kind=zookeeper", FailureMode::Partition),
+        ("lock.kind=watchdog", FailureMode::DropReply),
+        ("lock.kind=watchdog ; lock.renew_every=2900ms", FailureMode::DropReply),
+    ] {
+        complete_review(&request(&design("lock, 2s, unlock", &["resource.kind=work", lock]), fault));
+    }
+}
+
 /// Reviews a design with the default budget, which must suffice.
-fn complete_review(spec: RunSpec) -> DesignReport {
-    let report = review_design(&DesignRequest::new(spec)).unwrap();
+fn complete_review(request: &DesignRequest) -> DesignReport {
+    let report = review_design(request).unwrap();
     let coverage = report.recommendation.remaining.last().unwrap().english();
     assert!(coverage.contains("is complete for"), "{}: {coverage}", report.title.english());
     report

@@ -16,7 +16,7 @@ use locklab_compare::{Cell, FailureMode, Timing};
 use locklab_edits::role::ASSUMED_LATENCY;
 use locklab_edits::{System, effect_steps, has_lock_cycle, is_unlock, work_time};
 use locklab_history::time::{Span, Time};
-use locklab_history::{Access, CellId, ClientStep, EventKind, History, ResourceKind};
+use locklab_history::{Access, CellId, ClientStep, EventKind, History, Phase, ResourceKind};
 use locklab_i18n::Text;
 use locklab_locks::LockSpec;
 use locklab_scenario::{ClientSettings, DuplicateCost, Scenario, Topology};
@@ -40,8 +40,8 @@ const LEAST_ASSUMED_TIMEOUT: Span = Span::from_secs(1);
 /// The time from the moment that a master counts as failed until its replica surely serves clients.
 const PROMOTION: Span = Span::from_secs(5);
 
-/// How often a watchdog usually renews, in TTLs.
-const RENEWAL_PERIOD: Fraction = Fraction::new(1, 3);
+/// The time between a waiting client's polls in a search with a fault, as a part of the TTL or of its wait.
+const SEARCH_RETRY: Fraction = Fraction::new(2, 3);
 /// The latency, in TTLs, that a search leaves out. It tries every order of events anyway, in a quarter of the states.
 const NEGLIGIBLE_LATENCY: Fraction = Fraction::new(1, 100);
 /// The index of [`TestCase::third`], in the runs that have it.
@@ -230,9 +230,8 @@ impl Workload {
         let waits = scenario.clients.iter().filter_map(|client| client.wait).filter(|wait| *wait > Span::ZERO);
         let patience = waits.fold(self.timing.ttl(), Span::min);
         let retry = match mode {
-            // The search chooses when a client arrives, so further polls add only states. Polls that keep step with
-            // the renewals let an endless wait come back to an earlier state.
-            Some(_) => RENEWAL_PERIOD.of(patience) + RENEWAL_PERIOD.of(patience),
+            // The search chooses when a client arrives, so further polls add only states.
+            Some(_) => in_step_with_renewals(SEARCH_RETRY.of(patience), &scenario, lock),
             // A client must not give up only because it polls less often than the file says.
             None => RETRY_DELAY.of(patience),
         };
@@ -441,10 +440,7 @@ fn add_timeout(scenario: &mut Scenario, lock: &LockSpec, timeout: Span) {
 /// Runs the client with this index while the other idles. Returns its reads, updates and calls, with their times since
 /// its start.
 fn effects_alone(system: &System, scenario: &Scenario, client: usize) -> Result<Vec<(Span, Access)>, Text> {
-    let mut alone = scenario.clone();
-    let others = alone.clients.iter_mut().enumerate().filter(|(index, _)| *index != client);
-    others.for_each(|(_, other)| other.steps = vec![ClientStep::Work(HEAD_START)]);
-    let history = system.simulate_alone(&alone)?;
+    let history = system.simulate_alone(&with_others_idle(scenario, client))?;
     let effects = history.events.iter().filter_map(|event| match &event.kind {
         EventKind::Effect(effect) if !effect.access.is_transaction_control() => {
             Some((event.at.since(Time::START + FIRST_START), effect.access))
@@ -452,4 +448,33 @@ fn effects_alone(system: &System, scenario: &Scenario, client: usize) -> Result<
         _ => None,
     });
     Ok(effects.collect())
+}
+
+fn with_others_idle(scenario: &Scenario, client: usize) -> Scenario {
+    let mut alone = scenario.clone();
+    let others = alone.clients.iter_mut().enumerate().filter(|(index, _)| *index != client);
+    others.for_each(|(_, other)| other.steps = vec![ClientStep::Work(HEAD_START)]);
+    alone
+}
+
+/// Rounds the time between polls to a whole number of renewals, so that an endless wait comes back to an earlier state.
+/// Polls every 6.666 s beside renewals every 3.333333 s would drift apart for hours.
+fn in_step_with_renewals(retry: Span, scenario: &Scenario, lock: &LockSpec) -> Span {
+    match renewal_period(scenario, lock) {
+        Some(Span(period)) if period <= retry.0 => Span((retry.0 + period / 2) / period * period),
+        _ => retry,
+    }
+}
+
+/// Measures the time between two renewals of a holder that works for two leases.
+fn renewal_period(scenario: &Scenario, lock: &LockSpec) -> Option<Span> {
+    let mut alone = with_others_idle(scenario, 0);
+    let steps = &mut alone.clients[0].steps;
+    let first_lock = steps.iter().position(|step| matches!(step, ClientStep::Lock { .. }))?;
+    steps.insert(first_lock + 1, ClientStep::Work(scenario.lock.ttl + scenario.lock.ttl));
+    let history = run_once(&alone, lock).ok().filter(|history| history.header.has_watchdog)?;
+    let mut renewals =
+        history.events.iter().filter(|event| matches!(event.kind, EventKind::Sent { phase: Phase::Renew, .. }));
+    let first = renewals.next()?.at;
+    renewals.find(|event| event.at > first).map(|second| second.at.since(first))
 }
