@@ -54,7 +54,7 @@ fn the_review_in_the_readme_is_complete_within_its_steps() {
 #[ignore = "slow; run by cargo xtask test --all"]
 fn a_search_with_endless_polls_and_renewals_is_complete() {
     for (lock, fault) in [
-        ("lock.kind=zookeeper", FailureMode::Partition),
+        ("lock.kind=zookeeper ; ttl=20s", FailureMode::Partition),
         ("lock.kind=watchdog", FailureMode::DropReply),
         ("lock.kind=watchdog ; lock.renew_every=2900ms", FailureMode::DropReply),
     ] {
