@@ -1,4 +1,4 @@
-//! Renders lesson Markdown as virtual DOM nodes. Raw HTML is displayed as text, and links as their labels.
+//! Renders lesson Markdown as virtual DOM nodes. Raw HTML is displayed as text, and most links as their labels.
 
 use locklab_core::api::CoverageReport;
 use locklab_core::i18n::{Language, Text};
@@ -9,6 +9,13 @@ use yew::{Html, html};
 
 /// Markdown that is nested more deeply is shown as text, so that an untrusted lesson cannot overflow the stack.
 const MAX_DEPTH: i32 = 16;
+
+/// The only addresses that become links, because a lesson may come from anyone.
+const SOURCES: [&str; 3] = [
+    "https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html",
+    "http://antirez.com/news/101",
+    "https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/",
+];
 
 const UNITS: [&str; 5] = ["s", "ms", "µs", "min", "h"];
 
@@ -137,6 +144,9 @@ fn element(tag: &Tag<'_>, children: Html) -> Html {
     match tag {
         Tag::Paragraph => html! { <p>{ children }</p> },
         Tag::Emphasis => html! { <em>{ children }</em> },
+        Tag::Link { dest_url, .. } if SOURCES.contains(&&**dest_url) => {
+            html! { <a href={dest_url.to_string()}>{ children }</a> }
+        }
         Tag::CodeBlock(_) => html! { <pre>{ children }</pre> },
         Tag::List(Some(start)) => html! { <ol start={start.to_string()}>{ children }</ol> },
         Tag::List(None) => html! { <ul>{ children }</ul> },
