@@ -1,6 +1,7 @@
 //! Request handling: static files, the `Host` check and security headers.
 
 use std::borrow::Cow;
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::net::SocketAddr;
 
 use axum::Router;
@@ -60,12 +61,23 @@ async fn static_file(State(files): State<FileLookup>, uri: Uri, headers: HeaderM
         if accepts(&headers, coding)
             && let Some(body) = files(&format!("{path}.{extension}"))
         {
-            return (description, [(header::CONTENT_ENCODING, coding)], body).into_response();
+            return (description, [(header::CONTENT_ENCODING, coding)], unless_cached(body, &headers)).into_response();
         }
     }
     match files(path) {
-        Some(body) => (description, body).into_response(),
+        Some(body) => (description, unless_cached(body, &headers)).into_response(),
         None => (StatusCode::NOT_FOUND, "not found\n").into_response(),
+    }
+}
+
+/// Sends `body` with an entity tag, or only confirms the copy that the client has.
+fn unless_cached(body: Cow<'static, [u8]>, request: &HeaderMap) -> Response {
+    let mut hasher = DefaultHasher::new();
+    body.hash(&mut hasher);
+    let tag = format!("\"{:x}\"", hasher.finish());
+    match request.get(header::IF_NONE_MATCH).is_some_and(|cached| *cached == tag) {
+        true => (StatusCode::NOT_MODIFIED, [(header::ETAG, tag)]).into_response(),
+        false => ([(header::ETAG, tag)], body).into_response(),
     }
 }
 

@@ -65,6 +65,15 @@ fn a_client_gets_the_smallest_copy_that_it_accepts() {
 }
 
 #[test]
+fn a_file_that_the_client_has_is_not_sent_again() {
+    let response = expect_status(200, "GET /locklab_bg.wasm", "localhost:PORT");
+    let tag = response.lines().find_map(|line| line.strip_prefix("etag: ")).unwrap();
+    let headers = format!("localhost:PORT\r\nIf-None-Match: {tag}");
+    expect_status(304, "GET /locklab_bg.wasm", &headers);
+    expect_status(200, "GET /", &headers);
+}
+
+#[test]
 fn wasm_has_the_content_type_that_browsers_require() {
     assert!(
         expect_status(200, "GET /locklab_bg.wasm", "127.0.0.1:PORT").contains("content-type: application/wasm\r\n")
