@@ -19,7 +19,7 @@ pub use state::{
     PendingImport, Picture, PointerTarget, Position, Presentation, Program, Question, ReviewAction, ReviewState,
     RunComparison, RunSource, Rung, Runner, RunnerAction, STORY, SavedReviewKey, SavedSession, ScenarioParameter,
     SearchAction, SearchState, Selection, Shelf, Showcase, ShownRun, Slide, SlideAction, SlideKind, Speed, Stage,
-    State, StepEdit, TRACK_LENGTH, Task, UndoHistory, View, Viewport, ViewportAction, Work,
+    State, StepEdit, TRACK_LENGTH, Task, UndoHistory, View, Viewport, ViewportAction, Work, opening_slides, story,
 };
 pub use worker::MAX_STEPS;
 

@@ -1,81 +1,255 @@
-// Hides the story's answers, and steps through its pictures. src/components/story writes the markup.
-// A custom element also comes to life in the dialog of the single file.
-class StoryRun extends HTMLElement {
-  connectedCallback() {
-    this.texts = [...this.querySelectorAll(".frame")];
-    if (this.texts.length === 1) return;
-    this.drawings = [...this.querySelectorAll("figure > div")].map((box) => ({ box, frames: StoryRun.frames(box) }));
-    this.last = this.texts.length - 1;
-    // The last frame that gives no answer away.
-    this.asked = this.querySelector(".quiz") ? this.querySelectorAll(".setup .frame").length - 1 : this.last;
-    this.key = `locklab.story.${this.closest("section").id}`;
-    this.show(StoryRun.stored(() => sessionStorage[this.key]) ? this.last : this.asked);
-    this.addEventListener("click", ({ target }) => this.press(target.closest("button, li.frame")));
-  }
-
-  // Returns the lines of each frame. The box holds the last one, and each delta gives the frame before.
-  static frames(box) {
-    const frames = [box.innerHTML.split("\n")];
-    for (const delta of JSON.parse(box.nextElementSibling.text)) {
-      frames.unshift(delta.flatMap((piece) => (Array.isArray(piece) ? frames[0].slice(...piece) : piece)));
-    }
-    return frames;
-  }
+// Plays the story's pictures. src/components/story writes the markup, with a few still frames for each picture.
+// Between two frames, a picture shows the later one without the parts that have not happened yet.
+// The runs are custom elements, so that they also come to life in the dialog of the single file.
+{
+  // How long the whole time axis takes, and how long a picture rests on each sentence, in milliseconds.
+  const AXIS_DURATION = 5000;
+  const REST = 700;
+  // How much faster a picture plays for a reader who is scrolling away from it.
+  const HURRY = 3;
+  const MICROS_PER_SECOND = 1e6;
+  const isStill = () => matchMedia("(prefers-reduced-motion: reduce)").matches;
 
   // A browser may refuse its storage. The story then only forgets the answers and the theme.
-  static stored(access) {
+  const stored = (access) => {
     try {
       return access();
     } catch {
       return null;
     }
-  }
+  };
 
-  press(control) {
-    if (control?.matches(".guess, .reveal")) {
-      if (control.matches(".guess") && !this.matches(".is-revealed")) control.ariaPressed = "true";
-      this.show(this.last);
-      const ending = this.querySelector(".ending");
-      ending.focus({ preventScroll: true });
-      ending.scrollIntoView({ block: "nearest" });
-    } else if (control) {
-      this.show(control.dataset.step ? this.index + Number(control.dataset.step) : this.texts.indexOf(control));
-      this.texts[this.index].classList.add("is-current");
-      // On a phone, the sentence may be off the screen.
-      const caption = document.createElement("span");
-      caption.textContent = this.texts[this.index].textContent;
-      this.querySelector("output").append(" ", caption);
+  // The frames of one picture at one width. Times are in microseconds, and `until` is the end of the axis.
+  class Drawing {
+    // The box holds the lines of the last frame, and each delta after it gives those of the frame before.
+    constructor(box, until) {
+      Object.assign(this, { box, until, frames: [box.innerHTML.split("\n")] });
+      for (const delta of JSON.parse(box.nextElementSibling.text)) {
+        this.frames.unshift(delta.flatMap((piece) => (Array.isArray(piece) ? this.frames[0].slice(...piece) : piece)));
+      }
+    }
+
+    // Shows a frame up to `time`, or all of it.
+    show(index, time = Infinity) {
+      if (index !== this.index) this.load(index);
+      const { dataset, viewBox } = this.box.firstElementChild;
+      const edge = Number(dataset.left) + (dataset.width * time) / this.until;
+      this.clip.setAttribute("width", Math.min(edge, viewBox.baseVal.width));
+      for (const part of this.parts) part.classList.toggle("later", Number(part.dataset.at) > time);
+    }
+
+    load(index) {
+      this.index = index;
+      this.box.innerHTML = this.frames[index].join("\n");
+      const [definitions, id] = [this.box.querySelector("defs"), `${this.box.querySelector("title").id}-past`];
+      definitions.insertAdjacentHTML("beforeend", `<clipPath id="${id}"><rect height="100%"/></clipPath>`);
+      for (const part of this.box.querySelectorAll(".growing")) part.setAttribute("clip-path", `url(#${id})`);
+      this.clip = definitions.lastChild.firstChild;
+      this.parts = this.box.querySelectorAll("[data-at]");
     }
   }
 
-  show(index) {
-    this.index = Math.max(0, Math.min(this.last, index));
-    this.draw(this.index);
-    if (this.index > this.asked) {
+  // A picture with its controls. It is at `time`, on its way to the frame `index`, whose time is `stops[index]`.
+  // A subclass says which frame a time belongs to (`frameAt`), and at which one playing ends (`goal`).
+  class Picture extends HTMLElement {
+    connectedCallback() {
+      this.figure = this.querySelector("figure");
+      this.slider = this.figure.querySelector("input");
+      this.stops = JSON.parse(this.figure.dataset.stops);
+      [this.last, this.until] = [this.stops.length - 1, this.stops.at(-1)];
+      this.drawings = [...this.querySelectorAll(".laptop, .phone")].map((box) => new Drawing(box, this.until));
+      this.slider.addEventListener("input", () => this.scrub(Math.min(this.slider.valueAsNumber, this.until)));
+      this.figure.querySelector("button").addEventListener("click", () => this.toggle());
+    }
+
+    // Rewinds the picture, and plays it when its middle is clear of the bottom quarter of the screen.
+    playInView() {
+      this.show(this.frameAt(0), 0);
+      const onChange = (entries) => entries.at(-1).intersectionRatio >= 0.5 && this.play();
+      this.observer = new IntersectionObserver(onChange, { threshold: 0.5, rootMargin: "0px 0px -25%" });
+      this.observer.observe(this.figure);
+    }
+
+    toggle() {
+      if (this.matches(".is-playing")) return this.pause();
+      if (this.time === this.until) this.show(this.frameAt(0), 0);
+      this.play();
+    }
+
+    scrub(time) {
+      this.pause();
+      this.show(this.frameAt(time), time);
+    }
+
+    play(speed = 1) {
+      this.pause();
+      this.classList.add("is-playing");
+      let [before, rest] = [performance.now(), 0];
+      const tick = (now) => {
+        const elapsed = Math.max(0, now - before) * speed;
+        [before, rest] = [now, rest - elapsed];
+        if (rest <= 0) {
+          this.advance((this.until * elapsed) / AXIS_DURATION);
+          if (this.isAtStop && this.index >= this.goal) return this.pause();
+          if (this.isAtStop) rest = REST;
+        }
+        this.request = requestAnimationFrame(tick);
+      };
+      this.request = requestAnimationFrame(tick);
+    }
+
+    pause() {
+      this.observer?.disconnect();
+      cancelAnimationFrame(this.request);
+      this.classList.remove("is-playing");
+    }
+
+    get isAtStop() {
+      return this.time === this.stops[this.index];
+    }
+
+    advance(span) {
+      const index = this.isAtStop && this.index < this.goal ? this.index + 1 : this.index;
+      this.show(index, Math.min(this.time + span, this.stops[index]));
+    }
+
+    show(index, time = this.stops[index]) {
+      [this.index, this.time] = [index, time];
+      for (const drawing of this.drawings) drawing.show(index, this.isAtStop ? Infinity : time);
+      this.slider.value = time;
+      this.slider.ariaValueText = `${(time / MICROS_PER_SECOND).toFixed(1)} s`;
+    }
+  }
+
+  // The first picture. Its frames are whole runs, one for each second of the pause.
+  class Opening extends Picture {
+    connectedCallback() {
+      super.connectedCallback();
+      const pause = this.querySelector(".pause input");
+      pause.addEventListener("input", () => this.choose(pause.valueAsNumber));
+      this.choose(pause.valueAsNumber);
+      if (!isStill()) this.playInView();
+    }
+
+    choose(seconds) {
+      this.goal = seconds;
+      this.scrub(this.until);
+      this.querySelector("output").value = this.querySelector(".pause input").ariaValueText = `${seconds} s`;
+      const outcomes = this.querySelectorAll(".outcomes > p");
+      outcomes.forEach((outcome, index) => (outcome.hidden = index !== seconds));
+      this.figure.querySelector("a").href = outcomes[seconds].dataset.timeline;
+    }
+
+    frameAt() {
+      return this.goal;
+    }
+
+    get printed() {
+      return this.goal;
+    }
+  }
+
+  // A run with a sentence for each frame. If it has a question, it waits there until the answer is revealed.
+  class Run extends Picture {
+    connectedCallback() {
+      super.connectedCallback();
+      this.texts = [...this.querySelectorAll(".frame")];
+      this.quiz = this.querySelector(".quiz");
+      // The last frame that gives no answer away.
+      this.asked = this.quiz ? this.querySelectorAll(".sentences > ol > .frame").length - 1 : this.last;
+      this.key = `locklab.story.${this.closest("section").id}`;
+      this.addEventListener("click", ({ target }) => this.press(target.closest(".guess, li.frame")));
+      this.querySelector(".ending").addEventListener("focusin", () => this.goOn());
+      if (isStill() || (this.quiz && stored(() => sessionStorage[this.key]))) this.show(this.last);
+      else this.playInView();
+    }
+
+    get isAsking() {
+      return this.quiz && !this.matches(".is-revealed");
+    }
+
+    get goal() {
+      return this.isAsking ? this.asked : this.last;
+    }
+
+    get printed() {
+      return this.asked;
+    }
+
+    frameAt(time) {
+      return time === this.until ? this.last : this.stops.findIndex((stop) => stop >= time);
+    }
+
+    press(control) {
+      if (control?.matches("li")) {
+        this.pause();
+        this.show(this.texts.indexOf(control));
+      } else if (control && this.isAsking) {
+        control.ariaPressed = "true";
+        this.goOn();
+        this.querySelector(".ending").focus({ preventScroll: true });
+        this.querySelector(".ending").scrollIntoView({ block: "nearest", behavior: "smooth" });
+      }
+    }
+
+    toggle() {
+      if (this.index === this.asked && this.isAtStop) this.reveal();
+      super.toggle();
+    }
+
+    // The reader has scrolled on once the question reaches the top third of the screen, or the picture above it.
+    onScroll(isAtEnd) {
+      if (!this.isAsking) return;
+      const [picture, quiz] = [this.figure, this.quiz].map((part) => part.getBoundingClientRect());
+      const line = quiz.right <= picture.left ? innerHeight / 3 : picture.bottom + 24;
+      if (picture.bottom < 0) this.scrub(this.until);
+      else if (quiz.top <= line || isAtEnd) this.goOn(this.index === this.asked && this.isAtStop ? HURRY / 2 : HURRY);
+    }
+
+    goOn(speed) {
+      if (!this.isAsking) return;
+      this.reveal();
+      this.play(speed);
+    }
+
+    reveal() {
+      if (!this.isAsking) return;
       this.classList.add("is-revealed");
-      StoryRun.stored(() => (sessionStorage[this.key] = "revealed"));
+      stored(() => (sessionStorage[this.key] = "revealed"));
     }
-    this.querySelector(".is-current")?.classList.remove("is-current");
-    this.querySelector("output").textContent = `${this.index + 1} / ${this.last + 1}`;
-    const [back, next] = this.querySelectorAll("[data-step]");
-    [back.ariaDisabled, next.ariaDisabled] = [this.index === 0, this.index === this.last];
+
+    show(index, time) {
+      super.show(index, time);
+      if (index > this.asked) this.reveal();
+      this.texts.forEach((text, at) => text.classList.toggle("is-current", at === index && at < this.last));
+    }
   }
 
-  draw(index) {
-    for (const { box, frames } of this.drawings) box.innerHTML = frames[index].join("\n");
-  }
-}
+  customElements.define("story-opening", Opening);
+  customElements.define("story-run", Run);
 
-customElements.define("story-run", StoryRun);
-
-{
-  const forEachQuestion = (act) => document.querySelectorAll("story-run:has(.quiz)").forEach(act);
-  addEventListener("click", ({ target }) => {
-    if (target.matches(".reveal-all")) forEachQuestion((run) => run.show(run.last));
-    if (target.matches(".print-story")) print();
+  const pictures = () => document.querySelectorAll("story-opening, story-run");
+  // The story scrolls in the window, or in the dialog of the single file.
+  const onScroll = ({ target }) => {
+    const { scrollTop, clientHeight, scrollHeight } = target.scrollingElement ?? target;
+    for (const run of target.querySelectorAll("story-run")) run.onScroll(scrollTop + clientHeight >= scrollHeight - 1);
+  };
+  addEventListener("scroll", onScroll, { capture: true, passive: true });
+  addEventListener("click", ({ target }) => target.matches(".print-story") && print());
+  addEventListener("beforeprint", () => {
+    for (const picture of pictures()) {
+      if (picture.matches(".is-playing")) picture.pause();
+      picture.drawings.forEach((drawing) => drawing.show(picture.printed));
+    }
   });
-  addEventListener("beforeprint", () => forEachQuestion((run) => run.draw(run.asked)));
-  addEventListener("afterprint", () => forEachQuestion((run) => run.draw(run.index)));
-  const theme = StoryRun.stored(() => JSON.parse(localStorage["locklab.theme"]));
-  if (theme && document.querySelector(".article")) document.documentElement.classList.add(theme);
+  addEventListener("afterprint", () => pictures().forEach((picture) => picture.show(picture.index, picture.time)));
+
+  // The rest is for the story as a page of its own.
+  if (document.querySelector(".article")) {
+    const theme = stored(() => JSON.parse(localStorage["locklab.theme"]));
+    if (theme) document.documentElement.classList.add(theme);
+    // The levels and timelines then find the module in the browser's cache. The story works without it.
+    const prefetch = () => fetch("./locklab_bg.wasm", { priority: "low" }).then((response) => response.blob());
+    if (!navigator.connection?.saveData) addEventListener("load", () => prefetch().catch(() => {}));
+  }
 }

@@ -13,4 +13,4 @@ pub use browser::{Browser, INSECURE_HOST, with_browser};
 pub use locklab_core::i18n::Language;
 pub use page::{Page, visit, visit_in_firefox};
 pub use server::{PageServer, StaticServer, locklab_binary};
-pub use thirtyfour::{By, WebElement, extensions::query::ElementQueryable};
+pub use thirtyfour::{By, Key, WebElement, extensions::query::ElementQueryable};

@@ -70,3 +70,8 @@ pub fn story_url(language: Language) -> &'static str {
         Language::Chinese => "./story.zh.html",
     }
 }
+
+/// Returns the address of a route, for a link from the story.
+pub fn page_url(route: &str, language: Language) -> String {
+    format!("./?lang={}#{route}", language.tag())
+}

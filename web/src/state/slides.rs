@@ -127,7 +127,7 @@ impl Slide {
     }
 
     /// Creates the slide of a finished run.
-    fn verdict(loaded: &Rc<LoadedRun>, run: &ShownRun, text: Text) -> Slide {
+    pub(super) fn verdict(loaded: &Rc<LoadedRun>, run: &ShownRun, text: Text) -> Slide {
         Slide { focus: decisive_events(&run.scene), ..Slide::new(loaded, Position::End, text) }
     }
 }

@@ -1,9 +1,11 @@
 //! The story: its static article, and what its text says about its runs.
 
 use expect_test::{expect, expect_file};
+use locklab_core::history::Access::{self, Read, Write};
+use locklab_core::history::EventKind;
 use locklab_core::i18n::Language;
 use locklab_core::teach::game::LEVELS;
-use locklab_web::{Deck, Runner, STORY, StoryPage, StoryProperties};
+use locklab_web::{Deck, Runner, STORY, StoryPage, StoryProperties, opening_slides, story};
 
 use crate::{open, render, render_component};
 
@@ -71,4 +73,23 @@ fn every_part_lists_only_redis_commands_that_its_lock_has() {
             assert!(definition.contains(command), "{stem}: {command}");
         }
     }
+}
+
+/// The sentences under the opening say who read what. This checks them against the order of the events.
+#[test]
+fn the_opening_sells_twice_exactly_if_b_reads_before_a_writes() {
+    let html = render_component::<StoryPage>(StoryProperties { language: Language::English });
+    let verdicts = html.split("<strong>Sold ").skip(1).map(|rest| rest.split('.').next().unwrap());
+    let mut seen = Vec::new();
+    for (slide, verdict) in opening_slides(&story(Language::English)).iter().zip(verdicts) {
+        let accesses = slide.loaded.run().unwrap().history.events.iter().filter_map(|event| match &event.kind {
+            EventKind::Effect(effect) => Some(effect.access),
+            _ => None,
+        });
+        let expected: &[Access] = if verdict == "twice" { &[Read, Read, Write, Write] } else { &[Read, Write, Read] };
+        assert_eq!(Vec::from_iter(accesses), expected);
+        seen.push(verdict);
+    }
+    let counts = Vec::from_iter(seen.chunk_by(|left, right| left == right).map(|same| (same[0], same.len())));
+    expect![[r#"[("once", 7), ("once, by luck", 3), ("twice", 6)]"#]].assert_eq(&format!("{counts:?}"));
 }

@@ -25,7 +25,7 @@ async fn teach_from_disk(page: &Page<'_>) -> anyhow::Result<()> {
     assert!(!page.execute("return navigator.onLine", vec![]).await?.convert::<bool>()?);
 
     page.click("a[href$='story.html']").await?;
-    crate::story::predict_and_step(page).await?;
+    crate::story::predict_and_scrub(page).await?;
     page.click("#v1 .onward a").await?;
     page.element(".board").await?;
     page.back().await?;

@@ -1,38 +1,157 @@
 //! The story as an article.
 
-use locklab_e2e::{Appearance, Language, Page, Scheme, Size, visit};
+use locklab_e2e::{Appearance, Key, Language, Page, Scheme, Size, visit};
 use serde_json::json;
 
 use crate::accessibility::ensure_accessible;
 
-/// Answers the first question wrongly, and steps back to the first read.
-pub async fn predict_and_step(page: &Page<'_>) -> anyhow::Result<()> {
-    let picture = async || page.text_of("#no-lock .laptop svg").await;
-    assert!(!picture().await?.contains("2 sold of 1"));
+const OVERSOLD: &str = "2 sold of 1";
+
+/// Leaves the application for the story.
+pub async fn open_story(page: &Page<'_>, file: &str) -> anyhow::Result<()> {
+    Ok(page.goto(page.current_url().await?.join(file)?).await?)
+}
+
+/// Returns the words that can be seen in the picture of an element.
+async fn picture(page: &Page<'_>, selector: &str) -> anyhow::Result<String> {
+    let script = "const texts = [...document.querySelectorAll(arguments[0] + ' figure text')];
+        return texts.filter((text) => text.getBoundingClientRect().width > 0).map((text) => text.textContent).join()";
+    Ok(page.execute(script, vec![selector.into()]).await?.convert()?)
+}
+
+async fn is_on_screen(page: &Page<'_>, selector: &str) -> anyhow::Result<bool> {
+    let script = "const { top, bottom } = document.querySelector(arguments[0]).getBoundingClientRect();
+        return top >= -1 && bottom <= innerHeight";
+    Ok(page.execute(script, vec![selector.into()]).await?.convert()?)
+}
+
+/// Brings the first question to the bottom of the screen, and waits until its picture has stopped there.
+async fn reach_first_question(page: &Page<'_>) -> anyhow::Result<()> {
+    page.element("#no-lock story-run:defined").await?;
+    page.execute("document.querySelector('#no-lock .hint').scrollIntoView({ block: 'end' })", vec![]).await?;
+    page.element("#no-lock story-run:not(.is-playing, .is-revealed) .sentences > ol > .is-current:last-child").await?;
+    assert_eq!(picture(page, "#no-lock").await?.matches("reads").count(), 2);
+    assert!(!picture(page, "#no-lock").await?.contains(OVERSOLD));
     assert!(!page.text_of("#no-lock").await?.contains("take turns"));
+    Ok(())
+}
+
+/// Answers the first question wrongly, and scrubs back to the start.
+pub async fn predict_and_scrub(page: &Page<'_>) -> anyhow::Result<()> {
+    reach_first_question(page).await?;
     page.click("#no-lock .guess").await?;
-    page.element("#no-lock .is-incorrect[aria-pressed=true]").await?;
-    assert!(picture().await?.contains("2 sold of 1"));
+    page.element("#no-lock .is-revealed:not(.is-playing) .is-incorrect[aria-pressed=true]").await?;
+    assert!(picture(page, "#no-lock").await?.contains(OVERSOLD));
     assert!(page.active_element().await?.text().await?.contains("take turns"));
-    for _ in 0..3 {
-        page.click("#no-lock [data-step='-1']").await?;
-    }
-    assert!(page.text_of("#no-lock output").await?.contains("A reads the stock"));
-    assert_eq!(picture().await?.matches("read").count(), 1);
+    page.element("#no-lock .playback input").await?.send_keys(Key::Home).await?;
+    assert!(!picture(page, "#no-lock").await?.contains("reads"));
     Ok(())
 }
 
 #[test]
-fn the_front_page_leads_to_a_story_that_needs_no_module() -> anyhow::Result<()> {
+fn the_story_opens_on_the_failure_without_the_module() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        page.cdp().send_raw("Network.enable", json!({})).await?;
+        page.cdp().send_raw("Network.setBlockedURLs", json!({ "urls": ["*.wasm"] })).await?;
+        for size in [Size::Desktop, Size::Phone] {
+            page.browser().emulate(Appearance { size, ..Appearance::default() }).await?;
+            open_story(page, "story.html").await?;
+            assert!(is_on_screen(page, ".premise").await? && is_on_screen(page, "story-opening").await?, "{size:?}");
+            page.element("story-opening:defined:not(.is-playing, :has(.later))").await?;
+            assert!(picture(page, "story-opening").await?.contains(OVERSOLD));
+
+            let slider = page.element(".pause input").await?;
+            slider.send_keys(Key::Home).await?;
+            assert!(page.text_of(".outcomes").await?.starts_with("Sold once."));
+            assert!(!picture(page, "story-opening").await?.contains(OVERSOLD));
+            slider.send_keys(Key::Right.to_string().repeat(11)).await?;
+            assert!(page.text_of(".outcomes").await?.starts_with("Sold twice."));
+            let words = picture(page, "story-opening").await?;
+            assert!(words.contains(OVERSOLD) && words.contains("11s"), "{words}");
+        }
+        page.cdp().send_raw("Network.setBlockedURLs", json!({ "urls": [] })).await?;
+        page.click("story-opening .playback a").await?;
+        assert!(page.text_of(".timeline svg").await?.contains("11s"));
+        Ok(())
+    })
+}
+
+#[test]
+fn a_reader_who_only_scrolls_gets_each_answer_while_its_picture_is_in_view() -> anyhow::Result<()> {
+    let scroll_to_the_end = "return (async () => {
+        const missed = [];
+        for (const run of document.querySelectorAll('story-run:has(.quiz)')) {
+            run.querySelector('.quiz').scrollIntoView({ block: 'end' });
+            while (!run.matches('.is-revealed')) {
+                scrollBy(0, 40);
+                await new Promise(requestAnimationFrame);
+            }
+            const { top, bottom } = run.querySelector('figure').getBoundingClientRect();
+            if (top < -1 || bottom > innerHeight || !run.matches('.is-playing')) missed.push(run.closest('section').id);
+        }
+        return missed.join();
+    })()";
+    for size in [Size::Desktop, Size::Phone] {
+        visit(Appearance { size, ..Appearance::default() }, async |page| {
+            open_story(page, "story.html").await?;
+            reach_first_question(page).await?;
+            assert_eq!(page.execute(scroll_to_the_end, vec![]).await?.convert::<String>()?, "", "{size:?}");
+            page.element("#v4:not(:has(.is-playing))").await?;
+            assert!(picture(page, "#v4").await?.contains(OVERSOLD));
+            assert!(page.text_of("#v4").await?.contains("a lease is not a mutex"));
+            page.ensure_clean_console().await
+        })?;
+    }
+    Ok(())
+}
+
+#[test]
+fn with_reduced_motion_or_without_scripts_the_pictures_show_their_last_frame() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        page.browser().reduce_motion().await?;
+        open_story(page, "story.html").await?;
+        page.element(".article:has(story-run:defined):not(:has(.is-playing, .later))").await?;
+        assert!(picture(page, "#v4").await?.contains(OVERSOLD));
+
+        // The button plays a picture all the same, and pauses it.
+        let play_and_pause = "const run = document.querySelector('#v4 .is-revealed');
+            return [1, 2].map(() => (run.querySelector('.playback button').click(), run.matches('.is-playing')))";
+        assert_eq!(page.execute(play_and_pause, vec![]).await?.convert::<[bool; 2]>()?, [true, false]);
+        assert!(!picture(page, "#v4").await?.contains(OVERSOLD));
+
+        page.cdp().send_raw("Emulation.setScriptExecutionDisabled", json!({ "value": true })).await?;
+        page.refresh().await?;
+        page.element("story-run:not(:defined)").await?;
+        assert!(picture(page, "#v4").await?.contains(OVERSOLD));
+        assert!(page.text_of("#v4").await?.contains("a lease is not a mutex"));
+        Ok(())
+    })
+}
+
+#[test]
+fn the_story_fetches_the_module_unless_the_browser_saves_data() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        for (source, expected) in [
+            ("globalThis.fetched = ''; fetch = ((real) => (url) => real((fetched = url)))(fetch)", "./locklab_bg.wasm"),
+            ("Object.defineProperty(navigator.connection, 'saveData', { value: true })", ""),
+        ] {
+            page.cdp().send_raw("Page.addScriptToEvaluateOnNewDocument", json!({ "source": source })).await?;
+            open_story(page, "story.html").await?;
+            assert_eq!(page.execute("return fetched", vec![]).await?.convert::<String>()?, expected);
+        }
+        let preview = "return fetch(document.querySelector('[property=\"og:image\"]').content).then(({ ok }) => ok)";
+        assert!(page.execute(preview, vec![]).await?.convert::<bool>()?);
+        page.ensure_clean_console().await
+    })
+}
+
+#[test]
+fn the_front_page_leads_to_a_story_that_is_accessible_and_prints() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         page.open("#compare").await?;
         page.click(".showcase a.primary").await?;
-        page.element("story-run:defined").await?;
+        predict_and_scrub(page).await?;
         assert_eq!(page.title().await?, "Is a Redis lock safe? · Locklab");
-        predict_and_step(page).await?;
-        let files = "return performance.getEntriesByType('resource').map((file) => file.name).join()";
-        let files: String = page.execute(files, vec![]).await?.convert()?;
-        assert!(files.contains("story.js") && !files.contains(".wasm"), "{files}");
         page.click("#v3 .onward a").await?;
         page.click(".level .to-article").await?;
         page.element("#v3:target").await?;
@@ -42,7 +161,8 @@ fn the_front_page_leads_to_a_story_that_needs_no_module() -> anyhow::Result<()> 
             .await?;
         page.click("a[lang=zh]").await?;
         page.element(":lang(zh) story-run:defined").await?;
-        page.click(".reveal-all").await?;
+        page.execute("scrollTo(0, document.body.scrollHeight)", vec![]).await?;
+        page.element("#how-to-choose .is-revealed:not(.is-playing)").await?;
         assert!(page.text_of("#v1").await?.contains("连接断了"));
         page.ensure_no_overflow().await?;
         ensure_accessible(page, "the story").await?;

@@ -1,18 +1,23 @@
-//! A picture of the article, with a frame for each slide of its run.
+//! A picture of the article: its frames, and the controls with which `static/story.js` plays them.
 
-use locklab_core::checker::Property;
-use locklab_core::i18n::Language;
+use locklab_core::i18n::{Language, Localize};
 use locklab_core::time::Time;
+use locklab_core::tr;
 use locklab_core::view::svg::{Options, Spacing};
 use serde_json::{Value, json};
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 use yew::{Html, html};
 
+use crate::components::header::page_url;
+use crate::components::icon::{Icon, icon};
 use crate::messages::messages;
-use crate::state::{Slide, Viewport, still_options};
+use crate::state::{LoadedRun, Viewport};
 
 /// The class and the width in pixels of each drawing. The style sheet shows the one that suits the screen.
 const WIDTHS: [(&str, u32); 2] = [("laptop", 600), ("phone", 390)];
+
+/// The step of the time slider, in microseconds.
+const TIME_STEP: u64 = 100_000;
 
 /// What a picture must know about the rest of the article.
 pub struct Placement {
@@ -23,40 +28,46 @@ pub struct Placement {
     pub language: Language,
 }
 
-pub fn figure(slides: &[Slide], placement: &Placement) -> Html {
-    let messages = messages(placement.language);
+/// One still picture of a run.
+pub struct Frame<'a> {
+    pub loaded: &'a LoadedRun,
+    pub options: Options,
+}
+
+/// Renders a picture that shows its last frame. `data-stops` has the time that each frame has reached, in microseconds.
+pub fn figure(frames: &[Frame], placement: &Placement) -> Html {
+    let (language, until) = (placement.language, placement.until);
+    let messages = messages(language);
+    let stops = Value::from_iter(frames.iter().map(|frame| frame.options.present.map_or(until, |point| point.time).0));
+    let last = frames.last().expect("a picture has a frame");
     html! {
-        <figure>
-            { for WIDTHS.map(|size| drawing(slides, size, placement)) }
-            if slides.len() > 1 {
-                <figcaption>
-                    <button type="button" data-step="-1" aria-label={messages.previous_slide}>{ "‹" }</button>
-                    <button type="button" data-step="1" aria-label={messages.next_slide}>{ "›" }</button>
-                    <output></output>
-                </figcaption>
-            }
+        <figure data-stops={stops.to_string()}>
+            { for WIDTHS.map(|size| drawing(frames, size, placement)) }
+            <div class="playback">
+                <button type="button">
+                    <span class="if-paused" role="img" aria-label={messages.play}>{ icon(Icon::Play) }</span>
+                    <span class="if-playing" role="img" aria-label={messages.pause}>{ icon(Icon::Pause) }</span>
+                </button>
+                <input type="range" class="time-slider" max={until.0.next_multiple_of(TIME_STEP).to_string()}
+                    step={TIME_STEP.to_string()} aria-label={tr!("Time in the picture").localize(language)} />
+                <a href={timeline_url(last.loaded, language)}>{ messages.open_as_timeline }</a>
+            </div>
         </figure>
     }
 }
 
+pub fn timeline_url(loaded: &LoadedRun, language: Language) -> String {
+    page_url(&loaded.replay_code().expect("the story's runs are simulated"), language)
+}
+
 /// Renders the last frame, followed by the others as JSON, from last to first.
-fn drawing(slides: &[Slide], (class, width): (&'static str, u32), placement: &Placement) -> Html {
-    let run = slides[0].loaded.run().expect("the deck has checked it");
-    // What happens to the data has a badge, and the text explains an overlap. That leaves only these to a caption.
-    let captions =
-        run.report.violated().any(|property| matches!(property, Property::NoDeadlock | Property::NoWastedWork));
-    let frame = |count: usize| {
-        let options = still_options(&slides[..count], placement.language).expect("the run has started");
-        let options = Options {
-            width,
-            captions,
-            spacing: Spacing::Roomy,
-            prefix: format!("{}-{width}-", placement.prefix),
-            ..options
-        };
-        run.timeline(&options, Some(placement.until), Viewport::default())
+fn drawing(frames: &[Frame], (class, width): (&'static str, u32), placement: &Placement) -> Html {
+    let draw = |Frame { loaded, options }: &Frame| {
+        let prefix = format!("{}-{width}-", placement.prefix);
+        let options = Options { width, spacing: Spacing::Roomy, prefix, ..options.clone() };
+        loaded.run().expect("the story is valid").timeline(&options, Some(placement.until), Viewport::default())
     };
-    let frames: Vec<String> = (1..=slides.len()).rev().map(frame).collect();
+    let frames: Vec<String> = frames.iter().rev().map(draw).collect();
     let deltas = Value::from_iter(frames.windows(2).map(|pair| delta(&pair[0], &pair[1])));
     let markup =
         format!("<div class=\"{class}\">{}</div><script type=\"application/json\">{deltas}</script>\n", frames[0]);

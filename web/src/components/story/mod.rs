@@ -1,10 +1,11 @@
 //! The story as an article, which needs no WebAssembly.
 //!
 //! A test renders it into `static/story.html` and its translation, from the same decks as the slides. Everything is
-//! visible in that file. `static/story.js` hides the answers and steps through the pictures, and printing gives a
+//! visible in that file. `static/story.js` plays the pictures and holds the answers back, and printing gives a
 //! handout with the answers on its last page.
 
 mod figure;
+mod opening;
 mod run;
 
 use locklab_core::i18n::{Language, Localize};
@@ -14,12 +15,13 @@ use locklab_core::time::Time;
 use locklab_core::tr;
 use yew::{Html, Properties, component, html};
 
-use super::header::story_url;
-use super::prose::{inline, prose, prose_about};
+use super::header::{page_url, story_url};
+use super::prose::{inline, prose};
 use crate::messages::messages;
 use crate::state::{Chapter, Deck, LoadedRun, Runner, STORY, story};
 
-const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; base-uri 'none'";
+const POLICY: &str =
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'";
 
 /// Properties of [`StoryPage`].
 #[derive(PartialEq, Properties)]
@@ -36,14 +38,14 @@ pub fn StoryPage(&StoryProperties { language }: &StoryProperties) -> Html {
         STORY.iter().map(|part| Deck::of_lesson(part, &mut Runner::default()).expect("the story is valid")).collect();
     html! {
         <html lang={language.tag()} class="locklab">
-            { head(&story) }
+            { head(&story, language) }
             <body>
                 <header class="masthead">
                     <a href={page_url("compare", language)}>{ "← Locklab" }</a>
                     <a class="guides" href={story_url(other)} lang={other.tag()}>{ other.native_name() }</a>
                 </header>
                 <main class="article">
-                    { opening(&story, language) }
+                    <div class="opening">{ opening::view(&story, language) }{ preface(&story, language) }</div>
                     { for STORY.iter().zip(&decks).map(|(chapter, deck)| part(chapter, deck, &decks, language)) }
                     <p class="buttons onward">
                         <a class="primary" href={page_url("design", language)}>{ messages.to_design }</a>
@@ -57,7 +59,7 @@ pub fn StoryPage(&StoryProperties { language }: &StoryProperties) -> Html {
     }
 }
 
-fn head(story: &Story) -> Html {
+fn head(story: &Story, language: Language) -> Html {
     html! {
         <head>
             <meta charset="utf-8" />
@@ -68,6 +70,8 @@ fn head(story: &Story) -> Html {
             <meta property="og:type" content="article" />
             <meta property="og:title" content={story.title.clone()} />
             <meta property="og:description" content={story.summary.clone()} />
+            <meta property="og:image" content={format!("./preview-{}.png", language.tag())} />
+            <meta name="twitter:card" content="summary_large_image" />
             <link rel="icon" href="./icon.svg" type="image/svg+xml" />
             for name in ["drawing", "style", "course", "story"] {
                 <link rel="stylesheet" href={format!("./{name}.css")} />
@@ -77,22 +81,22 @@ fn head(story: &Story) -> Html {
     }
 }
 
-fn opening(story: &Story, language: Language) -> Html {
+fn preface(story: &Story, language: Language) -> Html {
     let messages = messages(language);
     html! {
-        <div class="opening">
-            <h1>{ &story.title }</h1>
-            <p class="lead">{ &story.summary }</p>
-            { prose_about(&story.introduction, &["A", "B"]) }
-            <nav aria-label={messages.contents}>
-                for part in STORY.iter() {
-                    <a href={format!("#{}", part.stem)}>{ part.short_title(language) }</a>
-                }
-            </nav>
+        <div class="preface">
+            { prose(&story.preface) }
+            <details>
+                <summary>{ messages.contents }</summary>
+                <nav aria-label={messages.contents}>
+                    for part in STORY.iter() {
+                        <a href={format!("#{}", part.stem)}>{ part.short_title(language) }</a>
+                    }
+                </nav>
+            </details>
             <p class="onward">
-                <button type="button" class="reveal-all">{ tr!("Show all answers").localize(language) }</button>
-                <button type="button" class="print-story">{ messages.print_handout }</button>
                 <a href={page_url(&format!("lessons/{}", STORY[0].stem), language)}>{ messages.to_slides }</a>
+                <button type="button" class="print-story">{ messages.print_handout }</button>
             </p>
         </div>
     }
@@ -146,8 +150,4 @@ fn printed_answers(decks: &[Deck], language: Language) -> Html {
             }
         </section>
     }
-}
-
-fn page_url(route: &str, language: Language) -> String {
-    format!("./?lang={}#{route}", language.tag())
 }

@@ -6,11 +6,11 @@ use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::tr;
 use yew::{Html, classes, html};
 
-use super::figure::{Placement, figure};
+use super::figure::{Frame, Placement, figure};
 use crate::components::outcome::verdict_class;
 use crate::components::prose::{inline_about, listing, prose_about};
 use crate::messages::messages;
-use crate::state::{Position, Slide, SlideKind};
+use crate::state::{Position, Slide, SlideKind, still_options};
 
 pub fn view(slides: &[Slide], answers: &[(Text, bool)], placement: &Placement) -> Html {
     let language = placement.language;
@@ -18,7 +18,10 @@ pub fn view(slides: &[Slide], answers: &[(Text, bool)], placement: &Placement) -
     let end = slides.iter().position(|slide| slide.kind == SlideKind::Verdict).expect("every run has a verdict");
     let asked = slides.iter().position(|slide| slide.kind == SlideKind::Question);
     let lead_up = &slides[start..asked.unwrap_or(end)];
-    let frames = Vec::from_iter(slides[start..=end].iter().filter(|slide| slide.kind != SlideKind::Question).cloned());
+    let frames = Vec::from_iter((start..=end).filter(|index| Some(*index) != asked).map(|index| Frame {
+        loaded: &slides[index].loaded,
+        options: still_options(&slides[..=index], language).expect("the run has started"),
+    }));
     let text = |slide: &Slide| prose_about(slide.text.in_language(language), &slide.client_names());
     html! {
         <story-run>
@@ -30,13 +33,15 @@ pub fn view(slides: &[Slide], answers: &[(Text, bool)], placement: &Placement) -
                     { text(slide) }
                     { slide.listing.as_ref().map(|code| listing(code.in_language(language))) }
                 }
-                { moments(lead_up, 1, language) }
             </div>
             { figure(&frames, placement) }
-            { asked.map(|asked| quiz(&slides[asked], answers, language)) }
-            <div class="ending" tabindex="-1">
-                { asked.map(|asked| moments(&slides[asked + 1..end], lead_up.len() + 1, language)) }
-                <div class={classes!("frame", "moral", verdict_class(&slides[end].loaded))}>{ text(&slides[end]) }</div>
+            <div class="sentences">
+                { moments(lead_up, 1, language) }
+                { asked.map(|asked| quiz(&slides[asked], answers, language)) }
+                <div class="ending" tabindex="-1">
+                    { asked.map(|asked| moments(&slides[asked + 1..end], lead_up.len() + 1, language)) }
+                    <div class={classes!("frame", "moral", verdict_class(&slides[end].loaded))}>{ text(&slides[end]) }</div>
+                </div>
             </div>
         </story-run>
     }
@@ -67,7 +72,7 @@ fn quiz(slide: &Slide, answers: &[(Text, bool)], language: Language) -> Html {
                     <span class="visually-hidden">{ if *is_correct { messages.correct } else { messages.incorrect } }</span>
                 </button>
             }
-            <button type="button" class="reveal">{ tr!("Show me").localize(language) }</button>
+            <span class="hint">{ tr!("Guess, or scroll on ↓").localize(language) }</span>
         </div>
     }
 }

@@ -6,6 +6,7 @@ use pulldown_cmark::{CodeBlockKind, Event, HeadingLevel, Parser, Tag};
 use super::LessonError;
 
 /// A top-level Markdown block, or an item of a top-level list.
+#[derive(Clone)]
 pub(super) struct Block<'t> {
     pub kind: BlockKind,
     pub line: usize,
