@@ -92,7 +92,9 @@ impl State {
         };
         // Slides refer only to events of the primary run.
         let presentation = if index == 0 { self.presentation.as_ref() } else { None };
-        let slides = presentation.into_iter().flat_map(|shown| shown.run_so_far());
+        let slides = presentation.into_iter().flat_map(|shown| {
+            shown.deck.slides.iter().filter(|slide| Rc::ptr_eq(&slide.loaded, &shown.slide().loaded))
+        });
         Options {
             mentioned: slides.flat_map(|slide| slide.focus.iter().copied()).collect(),
             present: self.hides_future().then_some(Point { time: self.cursor.at, event: events as u32 }),
@@ -219,10 +221,9 @@ impl LayoutInput {
     }
 }
 
-/// Returns the options of a picture outside the player: the timeline of the last of a run's `slides`, with the events
-/// that any of them is about. Returns `None` before the run has started.
-pub fn still_options(slides: &[Slide], language: Language) -> Option<Options> {
-    let slide = slides.last()?;
+/// Returns the options of a picture outside the player: the timeline of `slide`, which is one of a run's `slides`.
+/// Returns `None` before the run has started.
+pub fn still_options(slides: &[Slide], slide: &Slide, language: Language) -> Option<Options> {
     let present = match slide.position {
         Position::Start => return None,
         Position::At(point) => Some(point),

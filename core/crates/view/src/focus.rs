@@ -57,6 +57,11 @@ impl<'s> Focus<'s> {
         self.elements.contains(&element)
     }
 
+    /// Returns whether one of the events happens at `time`.
+    pub(crate) fn has_event_at(&self, time: Time) -> bool {
+        self.events.iter().any(|event| self.scene.times[*event as usize] == time)
+    }
+
     /// Returns the requests among the elements, in order.
     pub fn exchanges(&self) -> impl DoubleEndedIterator<Item = &'s Exchange> {
         self.elements.iter().filter_map(|element| match element {

@@ -10,7 +10,7 @@ use locklab_history::{Access, Header};
 use locklab_i18n::{Text, tr};
 
 use super::scene::cell_owner;
-use super::{BarKind, Element, ExchangeTarget, Highlight, LaneOwner, Point, Scene, Tone};
+use super::{Bar, BarKind, Element, ExchangeTarget, Highlight, LaneOwner, Point, Scene, Tone};
 
 impl Highlight {
     /// Returns a highlight for each violation in `report`, in the same order.
@@ -31,6 +31,11 @@ impl Highlight {
         scene.highlights.iter().any(|other| {
             is_worse(other.property) && (self.property != Property::NoLostUpdate || other.cell == self.cell)
         })
+    }
+
+    /// Returns whether this is a deadlock, and `bar` the lease that causes it.
+    pub(crate) fn is_stuck_on(&self, bar: &Bar) -> bool {
+        bar.kind == BarKind::Lease && bar.open && self.abandoned_by.map(Tone::Client) == Some(bar.tone)
     }
 
     /// Returns the point at which the highlight starts.
@@ -160,6 +165,11 @@ fn highlight(index: usize, report: &Report, header: &Header) -> Highlight {
         // Time in the critical section starts with an entry or a lease's end, which `anchor_to_events` finds later.
         event: if is_time_in_section(violation.property) { None } else { Some(violation.event as u32) },
         clients: violation.clients.clone(),
+        abandoned_by: violation
+            .clients
+            .first()
+            .copied()
+            .filter(|_| violation.property == Property::NoDeadlock && violation.grant.is_some()),
         effect: violation.effect,
         resource: match violation.effect {
             Some(effect) if effect.step.cell.is_none() => Some(LaneOwner::ThirdParty),
@@ -176,8 +186,18 @@ fn highlight(index: usize, report: &Report, header: &Header) -> Highlight {
     }
 }
 
-/// Counts the sales of an oversold stock, which stores 0 just as a correct one does. Names any other violation.
+/// Counts the sales of an oversold stock, which stores 0 just as a correct one does, and the times that the third party
+/// acted on one call. Names any other violation.
 fn result(violation: &Violation, earlier: &[Violation], header: &Header) -> Text {
+    if violation.property == Property::ExactlyOnce && violation.effect.is_some_and(|effect| effect.step.cell.is_none())
+    {
+        let repeats =
+            earlier.iter().filter(|other| other.property == violation.property && other.effect == violation.effect);
+        return match repeats.count() as u64 {
+            0 => tr!("done twice"),
+            repeats => tr!("done {n} times", n = repeats + 2),
+        };
+    }
     let (Property::NoOversell, Some(cell)) = (violation.property, violation.cell) else {
         return violation.property.violation();
     };

@@ -250,6 +250,7 @@ pub fn gc_pause_highlights() -> Vec<Highlight> {
     vec![
         Highlight {
             is_harmful: false,
+            abandoned_by: None,
             result: Text::default(),
             cell: None,
             effect: None,
@@ -269,6 +270,7 @@ pub fn gc_pause_highlights() -> Vec<Highlight> {
         },
         Highlight {
             is_harmful: false,
+            abandoned_by: None,
             result: Text::default(),
             cell: None,
             effect: None,

@@ -102,7 +102,7 @@ fn picture(slides: &[Slide], prefix: String, language: Language) -> Option<Html>
         axis: AxisMode::suited_to(scene),
         theme: Theme::Light,
         focus: Vec::new(),
-        ..still_options(slides, language)?
+        ..still_options(slides, slides.last()?, language)?
     };
     Some(Html::from_html_unchecked(svg(scene, &options).into()))
 }

@@ -19,7 +19,7 @@ pub fn view(story: &Story, language: Language) -> Html {
     let slides = opening_slides(story);
     let frames = Vec::from_iter(slides.chunks(1).map(|slide| Frame {
         loaded: &slide[0].loaded,
-        options: still_options(slide, language).expect("the run has ended"),
+        options: still_options(slide, &slide[0], language).expect("the run has ended"),
     }));
     let longest = slides.len() - 1;
     let placement =

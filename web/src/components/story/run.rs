@@ -20,7 +20,7 @@ pub fn view(slides: &[Slide], answers: &[(Text, bool)], placement: &Placement) -
     let lead_up = &slides[start..asked.unwrap_or(end)];
     let frames = Vec::from_iter((start..=end).filter(|index| Some(*index) != asked).map(|index| Frame {
         loaded: &slides[index].loaded,
-        options: still_options(&slides[..=index], language).expect("the run has started"),
+        options: still_options(slides, &slides[index], language).expect("the run has started"),
     }));
     let text = |slide: &Slide| prose_about(slide.text.in_language(language), &slide.client_names());
     html! {

@@ -1,14 +1,12 @@
 //! Reduces a scene to the few items that explain its result: who has the key, who works, the faults and the writes.
 
 use locklab_checker::{Property, Report, refusal};
-use locklab_history::time::{Rounded, Time};
+use locklab_history::time::Time;
 use locklab_history::wire::ClientId;
-use locklab_history::{
-    ClientEvent, EventKind, FaultEvent, GrantEvent, History, LockEvent, MessageFault, Outcome, Phase, ResourceKind,
-    Token,
-};
+use locklab_history::{ClientEvent, EventKind, FaultEvent, History, LockEvent, MessageFault, Outcome, Phase, Token};
 use locklab_i18n::{Text, tr};
 
+use crate::scene::wording;
 use crate::svg::shapes::ResultShape;
 use crate::{
     Bar, BarKind, Exchange, ExchangeTarget, LaneId, LaneOwner, Mark, MarkKind, Point, Prominence, Scene, Tone,
@@ -136,11 +134,8 @@ impl Run<'_> {
         let name = &bar.label;
         let deadlocks = self.report.verdict(Property::NoDeadlock).violations();
         let mut blockers = deadlocks.iter().flat_map(|deadlock| &deadlock.clients);
-        let (item, held) = if bar.open && blockers.any(|client| bar.tone == Tone::Client(*client)) {
-            (Item { symbol: Symbol::Stuck, tone: Tone::Violation, ..item }, tr!("held by {name} for ever", name))
-        } else {
-            (item, tr!("held by {name}", name))
-        };
+        let is_stuck = bar.open && blockers.any(|client| bar.tone == Tone::Client(*client));
+        let item = if is_stuck { Item { symbol: Symbol::Stuck, tone: Tone::Violation, ..item } } else { item };
         let labels = match self.fencing_token(bar) {
             Some(token) if item.symbol == Symbol::Lease && self.was_issued_before(token, bar) => vec![
                 tr!("{name} · token {token} again", name, token),
@@ -152,8 +147,7 @@ impl Run<'_> {
                 tr!("token {token}", token),
                 Text::same(format!("#{token}")),
             ],
-            _ if self.never_has_a_ttl(bar) => vec![tr!("{held}, no TTL", held), held],
-            _ => vec![held],
+            _ => wording::held(bar, name, is_stuck),
         };
         Item { labels, ..item }.labelled(name.clone())
     }
@@ -174,13 +168,6 @@ impl Run<'_> {
         let mut earlier = self.scene.bars.iter().filter(|bar| bar.kind == BarKind::Lease && bar.from < lease.from);
         self.report.verdict(Property::FencingMonotonic).is_violated()
             && earlier.any(|bar| bar.row == lease.row && self.fencing_token(bar) == Some(token))
-    }
-
-    fn never_has_a_ttl(&self, lease: &Bar) -> bool {
-        matches!(self.event(lease.from), EventKind::Grant { event: GrantEvent::Granted { expires_at: None, .. }, .. })
-            && !self
-                .events_during(lease)
-                .any(|event| matches!(event, EventKind::Grant { event: GrantEvent::ExpiryChanged { .. }, .. }))
     }
 
     /// Returns the label of the first read in a critical section. Two clients that read the same value will collide.
@@ -228,15 +215,13 @@ impl Run<'_> {
                     .exchanges
                     .iter()
                     .rfind(|request| request.sent <= mark.at && self.track(request.client) == client_track(client));
-                let time = Rounded(by);
                 let label = match request {
                     Some(request) if request.fan.is_some() => {
                         tr!("late at 1 of {nodes} nodes", nodes = header.nodes.len() as u64)
                     }
-                    Some(request) if request.target == ExchangeTarget::Service(Phase::Release) => {
-                        tr!("release delayed {time}", time)
-                    }
-                    _ => mark.label.clone(),
+                    _ => request
+                        .and_then(|request| wording::late_release(request, by))
+                        .unwrap_or_else(|| mark.label.clone()),
                 };
                 Item { symbol: Symbol::Delay, until: mark.at.time + by, ..item(client_track(client)) }
                     .labelled(label)
@@ -269,13 +254,9 @@ impl Run<'_> {
 
     fn write(&self, request: &Exchange) -> Option<Item> {
         let ExchangeTarget::Write(Some(is_accepted)) = request.target else { return None };
-        let is_stock = match self.scene.lanes[usize::from(request.server.0)].owner {
-            LaneOwner::Resource(index) => self.history.header.resources[usize::from(index)].kind == ResourceKind::Stock,
-            _ => false,
-        };
+        let sale = wording::sale(self.scene, &self.history.header, request);
         let (shape, label) = match is_accepted {
-            true if is_stock => (ResultShape::Write, Some(tr!("sells"))),
-            true => (ResultShape::Write, Some(request.label.clone())),
+            true => (ResultShape::Write, sale.or_else(|| Some(request.label.clone()))),
             false if self.scene.is_rescue(request) => (ResultShape::Rescue, None),
             false => (ResultShape::Rejection, Some(request.label.clone())),
         };
@@ -285,22 +266,11 @@ impl Run<'_> {
 
     /// Returns the item of a release that meets another client's key, which it either deletes or spares.
     fn release(&self, request: &Exchange) -> Option<Item> {
-        let at = request.executed.filter(|_| request.target == ExchangeTarget::Service(Phase::Release))?;
-        let leases = self.scene.bars.iter().filter(|bar| bar.kind == BarKind::Lease && bar.from < at && at < bar.until);
-        let (own, others): (Vec<&Bar>, Vec<&Bar>) = leases.partition(|lease| lease.tone == request.tone);
-        let lease = others.first().filter(|_| own.is_empty() && self.history.header.locks.len() == 1)?;
-        let item = Item::new(Symbol::Release, self.track(request.client), request.tone, at.time);
-        let name = &lease.label;
-        if request.changed_key && lease.until.time == at.time {
-            let client = &self.scene.lanes[usize::from(request.client.0)].name;
-            return Some(
-                item.labelled(tr!("{client} deletes {name}'s key", client, name))
-                    .labelled(tr!("deletes {name}'s key", name)),
-            );
-        }
-        // A quorum's clients also release after each attempt that fails, which explains nothing.
-        let is_spared = !request.changed_key && request.fan.is_none();
-        is_spared.then(|| item.labelled(tr!("leaves {name}'s key alone", name)))
+        let labels = wording::foreign_release(self.scene, &self.history.header, request)?;
+        Some(Item {
+            labels,
+            ..Item::new(Symbol::Release, self.track(request.client), request.tone, request.anchor().time)
+        })
     }
 
     /// Returns the renewals. They come from the history, because a scene folds all but the first.

@@ -70,7 +70,14 @@ impl Builder<'_> {
             EventKind::Client { client, event } => self.on_client_event(point, *client, event),
             EventKind::Key { node, key, change, record, by } => {
                 let creator = record.as_ref().and_then(|record| record.created_by).or(*by);
-                self.on_key_change(point, *node, key, *change, creator)
+                self.on_key_change(
+                    point,
+                    *node,
+                    key,
+                    *change,
+                    creator,
+                    record.as_ref().and_then(|record| record.expires_at),
+                )
             }
             EventKind::Grant { lock, event } => self.on_grant_event(point, *lock, event),
             EventKind::Fault(fault) => self.on_fault(point, fault),

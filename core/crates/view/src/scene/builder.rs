@@ -132,9 +132,28 @@ impl<'h> Builder<'h> {
         let rows = &mut self.scene.lanes[usize::from(lane.0)].rows;
         *rows = (*rows).max(row.saturating_add(1));
         let (index, note) = (self.scene.bars.len() as u32, Text::default());
-        self.scene.bars.push(Bar { lane, row, kind, tone, from, until: from, open: false, label, note, description });
+        self.scene.bars.push(Bar {
+            lane,
+            row,
+            kind,
+            tone,
+            from,
+            until: from,
+            open: false,
+            expiries: Vec::new(),
+            label,
+            note,
+            description,
+        });
         self.open.insert(key, index);
         Element::Bar(index)
+    }
+
+    /// Records the expiry of the lease or the key that an open bar shows.
+    pub(super) fn set_expiry(&mut self, key: BarKey, at: Point, expiry: Option<Time>) {
+        if let Some(index) = self.open.get(&key) {
+            self.scene.bars[*index as usize].expiries.push((at, expiry));
+        }
     }
 
     pub(super) fn close(&mut self, key: BarKey, at: Point) {

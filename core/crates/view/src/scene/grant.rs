@@ -4,6 +4,7 @@
 //! usually gets no mark, and is attached to the command's exchange (the request with its reply) instead.
 
 use locklab_explain::names;
+use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId, NodeId};
 use locklab_history::{EventKind, GrantEnd, GrantEvent, KeyChange, Phase, Token};
 use locklab_i18n::{Text, tr};
@@ -37,9 +38,11 @@ impl Builder<'_> {
                 let row = self.lease_row(lock);
                 let bar = self.open(bar_key, owner, row, BarKind::Lease, tone, point, Text::same(name), description);
                 self.scene.bars.last_mut().expect("a bar was just opened").note = note;
+                self.set_expiry(bar_key, point, expires_at);
                 bar
             }
             GrantEvent::ExpiryChanged { expires_at, by, .. } => {
+                self.set_expiry(bar_key, point, expires_at);
                 let expiry = messages::lease_expiry(expires_at);
                 let description = tr!("{lease} now {expiry}", lease, expiry);
                 if let Some(exchange) = self.attach_effect(point, by, description.clone()) {
@@ -124,6 +127,7 @@ impl Builder<'_> {
         key: &str,
         change: KeyChange,
         creator: Option<ClientId>,
+        expires_at: Option<Time>,
     ) -> Element {
         // A key belongs to a lock if it is the lock's key, possibly with a prefix or a suffix.
         let lock = self.header.locks.iter().position(|lock| key.starts_with(&lock.key) || key.ends_with(&lock.key));
@@ -149,6 +153,7 @@ impl Builder<'_> {
                     bar.note = tr!("from the old master");
                 }
             }
+            self.set_expiry(bar_key, point, expires_at);
         }
         match causing_exchange {
             Some(exchange) => {
@@ -206,6 +211,7 @@ impl Builder<'_> {
                     bar.label,
                     bar.description,
                 );
+                self.scene.bars.last_mut().expect("a bar was just opened").expiries = bar.expiries;
             }
         }
     }

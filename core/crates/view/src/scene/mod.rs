@@ -22,6 +22,8 @@ mod outline;
 mod replication;
 mod signature;
 mod store;
+mod values;
+pub(crate) mod wording;
 mod work;
 
 pub use build::scene;
@@ -30,6 +32,7 @@ pub(super) use lanes::{calls_third_party, cell_owner};
 pub(super) use messages::{loss, step_text, value, verb};
 pub use outline::Outline;
 pub use replication::ReplicatedKey;
+pub(crate) use values::Value;
 
 use std::collections::BTreeMap;
 
@@ -49,7 +52,7 @@ pub struct Scene {
     pub lock: String,
     /// The time of the last event.
     pub end: Time,
-    /// The lanes from top to bottom. The first is the fault lane, which may be empty.
+    /// The lanes. The first is the fault lane, which may be empty.
     pub lanes: Vec<Lane>,
     /// Intervals, such as leases and pauses.
     pub bars: Vec<Bar>,
@@ -285,6 +288,8 @@ pub struct Bar {
     pub until: Point,
     /// Whether the interval is still in progress when the run ends.
     pub open: bool,
+    /// For a lease or a key, each point at which its expiry was set, with that expiry if it has one.
+    pub expiries: Vec<(Point, Option<Time>)>,
     /// A short label, which may be empty.
     pub label: Text,
     /// A remark to show after the label if there is room. It may be empty.
@@ -537,6 +542,8 @@ pub struct Highlight {
     pub event: Option<u32>,
     /// The clients involved.
     pub clients: Vec<ClientId>,
+    /// For a deadlock, the client whose lease nothing will end, if that is the cause.
+    pub abandoned_by: Option<ClientId>,
     /// The effect that is lost, repeated or missing, if any.
     pub effect: Option<EffectId>,
     /// The resource or third party involved, if any.

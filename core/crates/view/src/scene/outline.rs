@@ -7,12 +7,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use locklab_checker::Property;
 use locklab_explain::names;
-use locklab_history::{ClientEvent, EventKind, FaultEvent, LockEvent, Machine, Mode, Outcome, Phase, ResourceKind};
+use locklab_history::{
+    Access, ClientEvent, EventKind, FaultEvent, LockEvent, Machine, MessageFault, Mode, Outcome, Phase, ResourceKind,
+    Token,
+};
 use locklab_i18n::{Text, tr};
 
 use super::builder::Builder;
 use super::command::CommandKind;
 use super::lanes::lane_owner;
+use super::values::{self, Strip};
+use super::wording;
 use super::{Bar, BarKind, Element, Exchange, ExchangeTarget, LaneId, LaneOwner, Mark, MarkKind, Point, Prominence};
 
 /// How the simplified timeline differs from the full scene.
@@ -22,10 +27,16 @@ pub struct Outline {
     pub omitted: BTreeSet<Element>,
     /// Plainer labels, such as "lock expires" for "expired".
     pub labels: BTreeMap<Element, Text>,
+    /// The labels of grants where there is little room, such as "token 2".
+    pub short_labels: BTreeMap<Element, Text>,
     /// What a command did, such as "renews", in place of its name and its reply.
     pub results: BTreeMap<Element, Text>,
     /// The faults that are drawn on the lane of their machine instead of the fault lane.
     pub moved: BTreeMap<Element, LaneId>,
+    /// For each moved fault of a message, the lane at the other end of that message.
+    pub peers: BTreeMap<Element, LaneId>,
+    /// What the stores hold over time.
+    pub(crate) values: Vec<Strip>,
     /// For each entry into the critical section with a valid lease, the lane of that lease. A grant is drawn as an
     /// arrow from that lane to the client.
     pub grants: BTreeMap<Element, LaneId>,
@@ -34,7 +45,7 @@ pub struct Outline {
 impl Builder<'_> {
     /// Builds the outline. Must run after folding, which renumbers the elements.
     pub(super) fn outline(&self) -> Outline {
-        let mut outline = Outline::default();
+        let mut outline = Outline { values: values::strips(&self.scene, self.history), ..Outline::default() };
         outline.omitted.extend((0..self.scene.folds.len() as u32).map(Element::Fold));
         for (element, bar) in (0..).map(Element::Bar).zip(&self.scene.bars) {
             outline.labels.extend(self.bar_label(bar).map(|label| (element, label)));
@@ -45,9 +56,9 @@ impl Builder<'_> {
         let has_lost_update =
             self.scene.highlights.iter().any(|violation| violation.property == Property::NoLostUpdate);
         for (element, exchange) in (0..).map(Element::Exchange).zip(&self.scene.exchanges) {
-            outline.labels.extend(self.write_label(exchange).map(|label| (element, label)));
+            outline.labels.extend(self.access_label(exchange).map(|label| (element, label)));
             outline.results.extend(self.command_result(exchange).map(|result| (element, result)));
-            if !self.is_essential(element, exchange, has_lost_update) {
+            if !self.is_essential(exchange, has_lost_update) {
                 outline.omitted.insert(element);
             }
         }
@@ -60,19 +71,74 @@ impl Builder<'_> {
             }
             let lease = leases.get(&mark.tone).copied().filter(|lease| mark.at < lease.until);
             self.outline_mark(&mut outline, element, mark, lease);
+            self.move_to_message(&mut outline, element, mark);
         }
+        self.keep_first_removal(&mut outline);
         outline
     }
 
-    /// Returns the label of an accepted write to a register. It omits the value, which is only the writer's name.
-    fn write_label(&self, exchange: &Exchange) -> Option<Text> {
+    /// Moves the delay or the loss of a message to that message, and keeps the message.
+    fn move_to_message(&self, outline: &mut Outline, element: Element, mark: &Mark) {
+        let (client, request, fault, is_reply) = match self.history.events[mark.at.event as usize].kind {
+            EventKind::Fault(FaultEvent::Request { client, request, fault, .. }) => (client, request, fault, false),
+            EventKind::Fault(FaultEvent::Reply { client, request, fault, .. }) => (client, request, fault, true),
+            _ => return,
+        };
+        outline.moved.insert(element, self.lane(LaneOwner::Client(client)));
+        let sent = self.history.events[..mark.at.event as usize].iter().rposition(|event| match event.kind {
+            EventKind::Sent { client: sender, request: id, .. }
+            | EventKind::Client { client: sender, event: ClientEvent::ResourceRequest { request: id, .. } } => {
+                (sender, id) == (client, request)
+            }
+            _ => false,
+        });
+        let Some(Element::Exchange(index)) = sent.map(|event| self.scene.owners[event]) else { return };
+        let exchange = &self.scene.exchanges[index as usize];
+        outline.omitted.remove(&Element::Exchange(index));
+        let is_from_store = is_reply && !exchange.is_command();
+        let (lane, peer) =
+            if is_from_store { (exchange.server, exchange.client) } else { (exchange.client, exchange.server) };
+        outline.moved.insert(element, lane);
+        outline.peers.insert(element, peer);
+        if !is_reply && let MessageFault::Delayed(by) = fault {
+            outline.labels.extend(wording::late_release(exchange, by).map(|label| (element, label)));
+        }
+    }
+
+    /// Keeps the first command that ends another client's lease. Later ones show only as the ends of those leases.
+    fn keep_first_removal(&self, outline: &mut Outline) {
+        for (element, exchange) in (0..).map(Element::Exchange).zip(&self.scene.exchanges) {
+            let next = self.scene.last_immediate_effect(element, exchange.anchor()) as usize + 1;
+            let Some(&Element::Mark(index)) = self.scene.owners.get(next) else { continue };
+            let effect = &self.scene.marks[index as usize];
+            // A removal is prominent only if neither the holder nor the server ended the lease.
+            if exchange.is_command() && effect.kind == MarkKind::Removed && effect.prominence == Prominence::High {
+                outline.omitted.remove(&element);
+                // The command's label already says that the key is deleted.
+                if exchange.fan.is_none() && wording::foreign_release(&self.scene, self.header, exchange).is_some() {
+                    outline.labels.insert(Element::Mark(index), Text::default());
+                }
+                return;
+            }
+        }
+    }
+
+    /// Returns the label of a sale, of a read that stores its token, or of an accepted write to a register, whose value
+    /// is only the writer's name.
+    fn access_label(&self, exchange: &Exchange) -> Option<Text> {
         let EventKind::Effect(effect) = &self.history.events[exchange.executed?.event as usize].kind else {
             return None;
         };
         let resource = &self.header.resource_of(effect.cell);
+        if let (Access::Read, Outcome::Accepted(_), Some(Token::Fencing(token))) =
+            (effect.access, &effect.outcome, &effect.token)
+            && resource.guard.checks_tokens()
+        {
+            return Some(tr!("sets fence {token}, {read}", token = *token, read = exchange.label));
+        }
         let is_write = effect.access.is_update() && matches!(exchange.outcome, Some(Outcome::Accepted(_)));
         if resource.kind != ResourceKind::Register || !is_write || exchange.target == ExchangeTarget::Transaction {
-            return None;
+            return wording::sale(&self.scene, self.header, exchange);
         }
         Some(match self.display_token(effect.token.as_ref()).filter(|_| resource.guard.checks_tokens()) {
             Some(token) => tr!("write with {token}: accepted", token),
@@ -90,9 +156,14 @@ impl Builder<'_> {
         if exchange.is_lost() || reply.as_ref()?.error_code().is_some() {
             return None;
         }
+        if exchange.fan.is_none()
+            && let Some(labels) = wording::foreign_release(&self.scene, self.header, exchange)
+        {
+            return labels.into_iter().next();
+        }
         let is_script = command.script_digest().is_some();
         match phase {
-            Phase::Release if exchange.changed_holder && !is_script => Some(exchange.label.clone()),
+            Phase::Acquire | Phase::Release if exchange.changed_holder && !is_script => Some(exchange.label.clone()),
             Phase::Release if exchange.changed_holder => Some(tr!("unlocks")),
             Phase::Release if is_script && !exchange.changed_key => Some(tr!("unlock: no effect")),
             Phase::Acquire if is_script && exchange.changed_holder => Some(tr!("granted")),
@@ -101,9 +172,8 @@ impl Builder<'_> {
         }
     }
 
-    /// Returns whether the outline keeps a request. It omits some reads, and commands unless they renew a lease or end
-    /// another's.
-    fn is_essential(&self, element: Element, exchange: &Exchange, has_lost_update: bool) -> bool {
+    /// Returns whether the outline keeps a request. It omits some reads, and commands unless they renew a lease.
+    fn is_essential(&self, exchange: &Exchange, has_lost_update: bool) -> bool {
         match exchange.target {
             ExchangeTarget::Write(_) | ExchangeTarget::Deduplicated | ExchangeTarget::Transaction => true,
             // An accepted read of a register matters only to explain a lost update.
@@ -116,14 +186,7 @@ impl Builder<'_> {
                 };
                 exchange.is_rejected() || !is_register || has_lost_update
             }
-            ExchangeTarget::Service(Phase::Renew) if exchange.changed_key && exchange.fan.is_none() => true,
-            ExchangeTarget::Service(_) => {
-                let next = self.scene.last_immediate_effect(element, exchange.anchor()) as usize + 1;
-                let Some(Element::Mark(index)) = self.scene.owners.get(next) else { return false };
-                let effect = &self.scene.marks[*index as usize];
-                // A removal is prominent only if neither the holder nor the server ended the lease.
-                effect.kind == MarkKind::Removed && effect.prominence == Prominence::High
-            }
+            ExchangeTarget::Service(phase) => phase == Phase::Renew && exchange.changed_key && exchange.fan.is_none(),
         }
     }
 
@@ -144,7 +207,9 @@ impl Builder<'_> {
             }
             (_, MarkKind::Entered) => {
                 outline.grants.extend(lease.map(|lease| (element, lease.lane)));
-                lease.map(|_| self.grant_label(element, mark))
+                let (label, short) = lease.map(|_| self.grant_labels(element, mark)).unzip();
+                outline.short_labels.extend(short.map(|short| (element, short)));
+                label
             }
             (EventKind::Client { event: ClientEvent::Refused { .. }, .. }, _) => {
                 is_essential = true;
@@ -200,7 +265,8 @@ impl Builder<'_> {
             && self.scene.exchanges.first().is_some_and(|first| mark.at < first.sent)
     }
 
-    fn grant_label(&self, element: Element, entry: &Mark) -> Text {
+    /// Returns the label of a grant, and a shorter one.
+    fn grant_labels(&self, element: Element, entry: &Mark) -> (Text, Text) {
         let own_events = (0..entry.at.event as usize).rev().take_while(|event| self.scene.owners[*event] == element);
         let token = own_events.map(|event| &self.history.events[event].kind).find_map(|kind| match kind {
             EventKind::Client { event: ClientEvent::Lock { event: LockEvent::Acquired { token, .. }, .. }, .. } => {
@@ -216,8 +282,8 @@ impl Builder<'_> {
             _ => grant,
         };
         match token {
-            Some(token) => tr!("{grant}, token {token}", grant, token),
-            None => grant,
+            Some(token) => (tr!("{grant}, token {token}", grant, token), tr!("token {token}", token)),
+            None => (grant, tr!("grant" => "locks")),
         }
     }
 
@@ -227,7 +293,7 @@ impl Builder<'_> {
             BarKind::Waiting => {
                 Some(self.key_at(bar.from).map_or_else(|| tr!("waiting"), |key| tr!("waiting for {key}", key)))
             }
-            BarKind::Lease => Some(tr!("held by {name}", name = bar.label)),
+            BarKind::Lease => wording::held(bar, &bar.label, false).pop(),
             _ => None,
         }
     }

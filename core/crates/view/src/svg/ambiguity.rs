@@ -65,6 +65,10 @@ impl Anchor {
 }
 
 impl Ambiguity {
+    pub fn covers_line(self) -> bool {
+        self.covers_own_line || self.covers_other_line || self.covers_faint_line
+    }
+
     /// Rates the position `rect`. A label inside a bar has no anchor. `faults` are the bars of pauses and outages.
     pub fn new(rect: Rect, anchor: Option<Anchor>, obstacles: &Obstacles, faults: &[Rect]) -> Ambiguity {
         let (own, others): (Vec<Line>, Vec<Line>) =

@@ -27,13 +27,18 @@ impl Renderer<'_> {
                 continue;
             }
             let has_room = !taken.iter().any(|other| other.overlaps(&rect));
-            if badge.is_damage && (has_room || !self.dense) {
+            if !has_room && self.dense {
+                continue;
+            }
+            self.open_from(badge.at.time, true);
+            if badge.is_damage {
                 shapes::result(&mut self.out, ResultShape::Damage, x, bounds.middle);
             }
             if has_room {
                 taken.push(rect);
                 shapes::badge(&mut self.out, badge.class(), text, center, y);
             }
+            self.out.close();
         }
         self.out.close();
     }

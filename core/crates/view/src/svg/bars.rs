@@ -49,7 +49,7 @@ impl<'s> Renderer<'s> {
         }
         let (from, until) = self.clamp_to_rendered(from, until);
 
-        let mut classes = format!("{} {}", class(bar.kind), tone_class(bar.tone));
+        let mut classes = format!("growing {} {}", class(bar.kind), tone_class(bar.tone));
         if bar.kind == BarKind::Work && !in_section {
             classes.push_str(" outside");
         }
@@ -60,12 +60,16 @@ impl<'s> Renderer<'s> {
         if matches!(bar.kind, BarKind::Paused | BarKind::Down) {
             self.hatching.push(Rect { left: from, top: bounds.bars - 1, right: until, bottom: bounds.bars_end + 1 });
         }
-        // A wait is only a dotted line. When a slide is about the wait, a label beside the line makes it stand out.
-        if let (BarKind::Waiting, Emphasis::Focus, Some(label)) =
-            (bar.kind, self.emphasis, self.scene.outline.labels.get(&element))
-        {
-            let row = label_row(bar, bounds);
-            return self.label_beside(Priority::Low, &tone_class(bar.tone), self.localize(label), from, &[row]);
+        if bar.kind == BarKind::Waiting {
+            let y = bounds.bar_top(bar.row) + bounds.bar_height / 2;
+            self.obstacles.add(Rect { left: from, top: y - 2, right: until, bottom: y + 2 });
+            // A wait is only a dotted line. When a slide is about the wait, it has a label however short it is.
+            if self.is_mentioned
+                && let Some(label) = self.scene.outline.labels.get(&element)
+            {
+                let rows = [vec![y - LABEL_HEIGHT / 2, label_row(bar, bounds)], bounds.label_rows()].concat();
+                return self.label_beside(Priority::Low, &tone_class(bar.tone), self.localize(label), from, &rows);
+            }
         }
         self.bar_labels(bar, self.label_of(element, &bar.label), bounds, (from, until), in_section);
     }
@@ -73,7 +77,11 @@ impl<'s> Renderer<'s> {
     fn bar_shape(&mut self, bar: &Bar, bounds: LaneBounds, from: i64, until: i64) {
         let (top, width, height) = (bounds.bar_top(bar.row), (until - from).max(2), bounds.bar_height);
         match bar.kind {
-            BarKind::Section | BarKind::Lease | BarKind::Record => self.rect(from, top, width, height, 4),
+            BarKind::Section => self.rect(from, top, width, height, 4),
+            BarKind::Lease | BarKind::Record => {
+                self.time_left(bar, Rect { left: from, top, right: until, bottom: top + height });
+                self.rect(from, top, width, height, 2);
+            }
             BarKind::Partition | BarKind::Slow => self.rect(from, top, width, height, 1),
             BarKind::Waiting => self.horizontal_line(from, until, top + height / 2),
             BarKind::ClockOffset => self.horizontal_line(from, until, bounds.bottom),
@@ -88,7 +96,9 @@ impl<'s> Renderer<'s> {
             }
             BarKind::Crashed => {
                 self.rect(from, bounds.middle - 6, width, 12, 0);
-                self.horizontal_line(from, until, bounds.middle);
+                if !self.is_simple() {
+                    self.horizontal_line(from, until, bounds.middle);
+                }
             }
         }
     }
@@ -99,8 +109,6 @@ impl<'s> Renderer<'s> {
             BarKind::Paused | BarKind::Down | BarKind::Crashed => (Priority::Pill, "in-bar"),
             BarKind::Section => (Priority::High, "on-bar"),
             BarKind::Lease | BarKind::Record => (Priority::High, "in-bar"),
-            // A dimmed label cannot be read on a bar that is not dimmed.
-            BarKind::Work if in_section && self.emphasis == Emphasis::Past => return,
             BarKind::Work if in_section => (Priority::Low, "on-bar"),
             BarKind::Work => (Priority::Low, "plain"),
             BarKind::ClockOffset => (Priority::Low, "fault"),
@@ -108,6 +116,8 @@ impl<'s> Renderer<'s> {
             // The fault's mark already has the same label.
             BarKind::Partition | BarKind::Slow => return,
         };
+        // A dimmed label cannot be read on a bar that is not dimmed.
+        self.is_future |= in_section && self.emphasis == Emphasis::Past;
         let mut rows = if bar.kind == BarKind::ClockOffset { bounds.label_rows() } else { Vec::new() };
         rows.push(label_row(bar, bounds));
         self.label_within(priority, class, label, range, &rows);
@@ -116,6 +126,8 @@ impl<'s> Renderer<'s> {
             let first_fallback = self.labels.len();
             match priority {
                 Priority::Pill => self.label_beside(priority, class, label, range.0, &bounds.marker_rows()),
+                // That would only repeat the name of the lane.
+                _ if bar.kind == BarKind::Section => {}
                 _ => self.label_within(priority, class, self.localize(&bar.label), range, &rows),
             }
             self.make_fallbacks(first_fallback);
@@ -164,9 +176,10 @@ impl Sections {
     }
 }
 
-/// Returns the top edge of a label that lies on `bar`.
+/// Returns the top edge of a label that lies on `bar`, or just above the line of a wait.
 fn label_row(bar: &Bar, bounds: LaneBounds) -> i64 {
-    bounds.bar_top(bar.row) + (bounds.bar_height - LABEL_HEIGHT) / 2
+    let lift = if bar.kind == BarKind::Waiting { LABEL_HEIGHT / 2 + 3 } else { 0 };
+    bounds.bar_top(bar.row) + (bounds.bar_height - LABEL_HEIGHT) / 2 - lift
 }
 
 fn z_index(kind: BarKind) -> u8 {

@@ -50,8 +50,7 @@ pub(super) fn arrange(
     let last_x = i64::from(options.width) - 2;
     let mut seen = BTreeSet::new();
     let mut visible = Vec::new();
-    let highlights = scene.highlights.iter().enumerate();
-    for (index, highlight) in highlights.filter(|(_, highlight)| options.detail.shows_violation(scene, highlight)) {
+    for (index, highlight) in scene.highlights.iter().enumerate() {
         let Some(range) = range(highlight) else { continue };
         let is_repeat = !seen.insert(highlight.property);
         visible.push((is_repeat, index, range));

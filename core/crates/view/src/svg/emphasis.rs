@@ -4,11 +4,12 @@
 //! lists the elements to omit, plainer labels, the faults to move to their machine's lane, and the entries into the
 //! critical section to draw as grant arrows. The elements in [`Focus`] are those that a lesson's slide is about.
 
+use locklab_checker::Property;
 use locklab_history::Phase;
 use locklab_i18n::Text;
 
 use super::{Detail, Renderer};
-use crate::{Element, ExchangeTarget, Focus, Highlight, LaneId, LaneOwner, MarkKind, Scene};
+use crate::{BarKind, Element, ExchangeTarget, Focus, Highlight, LaneId, LaneOwner, Mark, MarkKind, Prominence, Scene};
 
 /// How much a shape or a label stands out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,13 +33,19 @@ impl Emphasis {
 }
 
 impl Detail {
-    /// Returns whether a violation is drawn. The simple level gives a mishap only the name of its worst aspect.
+    /// Returns whether a violation is drawn. The simple level shades the worst aspect of a mishap, if that lasts.
     pub(super) fn shows_violation(self, scene: &Scene, violation: &Highlight) -> bool {
-        self == Detail::Full || !violation.is_implied(scene)
+        let lasts = violation.from < violation.until || violation.property == Property::MutualExclusion;
+        self == Detail::Full || (lasts && !violation.is_implied(scene))
+    }
+
+    /// Returns the lane on which a mark is drawn.
+    pub(super) fn lane_of_mark(self, scene: &Scene, element: Element, mark: &Mark) -> LaneId {
+        scene.outline.moved.get(&element).copied().filter(|_| self == Detail::Simple).unwrap_or(mark.lane)
     }
 
     /// Returns whether a lane has anything to show.
-    pub(super) fn shows_lane(self, scene: &Scene, lane: LaneId) -> bool {
+    pub(super) fn shows_lane(self, scene: &Scene, lane: LaneId, mentioned: &Focus) -> bool {
         let outline = &scene.outline;
         match scene.lanes[usize::from(lane.0)].owner {
             LaneOwner::Client(_) => true,
@@ -47,9 +54,20 @@ impl Detail {
             LaneOwner::Faults => (0..).map(Element::Mark).zip(&scene.marks).any(|(element, mark)| {
                 mark.lane == lane && !outline.omitted.contains(&element) && !outline.moved.contains_key(&element)
             }),
-            _ => scene.is_used(lane) || outline.moved.values().any(|destination| *destination == lane),
+            _ if outline.moved.values().any(|destination| *destination == lane) => true,
+            _ => scene.is_used(lane) && !is_idle_replica(scene, lane, mentioned),
         }
     }
+}
+
+/// Returns whether a lane only ever receives copies of keys, and no picture is about them.
+fn is_idle_replica(scene: &Scene, lane: LaneId, mentioned: &Focus) -> bool {
+    let mut marks = (0..).map(Element::Mark).zip(&scene.marks).filter(|(_, mark)| mark.lane == lane);
+    scene.bars.iter().all(|bar| bar.lane != lane || bar.kind == BarKind::Record)
+&& scene.exchanges.iter().all(|exchange| exchange.server != lane)
+&& marks.all(|(element, mark)| mark.prominence < Prominence::High && !mentioned.contains(element))
+// In a failover, it matters which replicas have the key.
+&& scene.marks.iter().all(|mark| mark.kind != MarkKind::Promoted)
 }
 
 impl<'s> Renderer<'s> {
@@ -63,10 +81,8 @@ impl<'s> Renderer<'s> {
         if !is_omitted {
             return true;
         }
-        // An omitted element is drawn anyway if this slide is about it. A request also stays on the later slides.
-        let is_needed_by = |focus: &Focus| focus.contains(element) && !self.is_shown_as_grant(element, focus);
-        let is_request_of_earlier_slide = matches!(element, Element::Exchange(_)) && is_needed_by(&self.mentioned);
-        is_needed_by(&self.focus) || is_request_of_earlier_slide || self.repeats_drawn_command(element)
+        // An omitted element is drawn anyway if a slide is about it.
+        (self.mentioned.contains(element) && !self.is_shown_as_grant(element)) || self.repeats_drawn_command(element)
     }
 
     /// Returns whether `element` is the fold of a drawn command. A fold, such as "90 retries", replaces the repetitions
@@ -81,18 +97,20 @@ impl<'s> Renderer<'s> {
         repeated.is_some_and(|index| self.is_drawn(Element::Exchange(index as u32)))
     }
 
-    /// Returns whether `element` is an acquire command whose grant is in `focus`. The grant arrow replaces the command.
-    fn is_shown_as_grant(&self, element: Element, focus: &Focus) -> bool {
+    /// Returns whether `element` is an acquire command that is mentioned only through its grant, which replaces it.
+    fn is_shown_as_grant(&self, element: Element) -> bool {
         let Element::Exchange(index) = element else { return false };
         let command = &self.scene.exchanges[index as usize];
-        if command.target != ExchangeTarget::Service(Phase::Acquire) {
+        let mut named = self.options.mentioned.iter().chain(&self.options.focus);
+        let is_named = named.any(|event| self.scene.owners.get(*event as usize) == Some(&element));
+        if is_named || command.target != ExchangeTarget::Service(Phase::Acquire) {
             return false;
         }
         let marks = (0..).map(Element::Mark).zip(&self.scene.marks);
         let later = marks.filter(|(_, mark)| mark.lane == command.client && mark.at > command.sent);
         // The command of an attempt that failed led to no grant, even if the client got one later.
         let mut attempt = later.take_while(|(_, mark)| mark.kind != MarkKind::Failed(Some(Phase::Acquire)));
-        attempt.any(|(entry, _)| focus.contains(entry) && self.scene.outline.grants.contains_key(&entry))
+        attempt.any(|(entry, _)| self.mentioned.contains(entry) && self.scene.outline.grants.contains_key(&entry))
     }
 
     /// Returns the label of an element at this level of detail. `full` is its label at the full level.
@@ -102,10 +120,11 @@ impl<'s> Renderer<'s> {
     }
 
     /// Sets the emphasis of the following shapes and labels. Nothing is dimmed in a picture of the whole run.
-    pub(super) fn emphasize(&mut self, is_in_focus: bool, is_over: bool) {
+    pub(super) fn emphasize(&mut self, is_in: impl Fn(&Focus) -> bool, is_over: bool) {
+        self.is_mentioned = is_in(&self.mentioned);
         let is_playback = self.options.present.is_some();
         let may_dim = is_playback && self.options.dims_past && !self.focus.is_empty();
-        self.emphasis = if is_in_focus {
+        self.emphasis = if is_in(&self.focus) {
             Emphasis::Focus
         } else if is_over && may_dim {
             Emphasis::Past

@@ -10,10 +10,10 @@ use locklab_history::time::Time;
 
 use super::Renderer;
 use super::ambiguity::Anchor;
-use super::geometry::Rect;
+use super::geometry::{Line, Rect};
 use super::labels::Priority;
 use super::shapes::{self, ResultShape};
-use crate::{Element, Exchange, ExchangeTarget, LaneId, Point};
+use crate::{Element, Exchange, ExchangeTarget, Focus, LaneId, Point};
 
 /// The distance in pixels from a server to a lost-message marker. Keeps the marker off other clients' lanes.
 const LOST_MARKER_OFFSET: i64 = 10;
@@ -40,8 +40,11 @@ impl Renderer<'_> {
                 && let Some((sent, executed)) = self.exchange(Element::Exchange(index as u32), exchange)
                 && exchange.fan.is_none_or(|fan| labelled_fans.insert(fan))
             {
-                let (lane, x) =
-                    if exchange.is_command() { (exchange.client, sent) } else { (exchange.server, executed) };
+                let (lane, x) = if self.is_labelled_at_sender(index) {
+                    (exchange.client, sent)
+                } else {
+                    (exchange.server, executed)
+                };
                 stacks.entry((exchange.client, lane, x)).or_default().push(index);
             }
         }
@@ -67,10 +70,10 @@ impl Renderer<'_> {
     fn exchange(&mut self, element: Element, exchange: &Exchange) -> Option<(i64, i64)> {
         let (client, server) = (self.layout.bounds(exchange.client)?, self.layout.bounds(exchange.server)?);
         // `start` and `end` are the request's y coordinates. `sent`, `executed` and `last` are x coordinates.
-        let start = client.bars + client.bar_height;
+        let start = if exchange.is_command() { client.bars } else { client.bars + client.bar_height };
         let end = match exchange.target {
-            ExchangeTarget::Service(_) if exchange.fan.is_some() => server.middle + 4,
-            ExchangeTarget::Service(_) => server.bars,
+            ExchangeTarget::Service(_) if exchange.fan.is_some() => server.middle - 4,
+            ExchangeTarget::Service(_) => server.bars_end,
             ExchangeTarget::Read
             | ExchangeTarget::Write(_)
             | ExchangeTarget::Deduplicated
@@ -82,7 +85,7 @@ impl Renderer<'_> {
         let sent = match exchange.fan.map(|fan| self.scene.fans[fan as usize].sent) {
             Some(first) if first.time == exchange.sent.time => self.x(first),
             // Draw a request without latency as a vertical line.
-            _ if exchange.anchor().time == exchange.sent.time => executed,
+            _ if exchange.anchor().time == exchange.sent.time || executed - sent <= 1 => executed,
             _ => sent,
         };
         let kind = match exchange.target {
@@ -103,34 +106,24 @@ impl Renderer<'_> {
         self.show_from(visible_from(exchange));
         self.group(element, &class, exchange.sent, exchange.last());
         let symbol = if self.scene.is_rescue(exchange) { Some(ResultShape::Rescue) } else { result_symbol(exchange) };
-        match (exchange.executed, symbol) {
-            (None, _) if exchange.fan.is_some() => self.lost_request(sent, start, server.middle),
-            (None, _) => self.lost_request(sent, start, end - LOST_MARKER_OFFSET),
-            // Playback has passed the sending of the request, but not its arrival.
-            (Some(at), _) if !self.is_future && !self.has_happened(at) => {
-                self.in_flight("request", (sent, start), (executed, end));
-            }
-            (Some(_), None) => self.arrow("request", (sent, start), (executed, end)),
-            (Some(_), Some(symbol)) => self.resource_request(symbol, (sent, start), (executed, end)),
-        }
-        let is_answered = self.has_happened(exchange.anchor()) && exchange.blocked_description.is_none();
-        // A reply in flight seems to point at the lanes that it crosses, so hide it if something else is in focus.
-        let shows_flight = self.focus.is_empty() || self.focus.contains(element);
-        let reply_due = if is_answered && shows_flight { self.reply_due(exchange) } else { None };
-        if let Some(due) = reply_due {
-            self.in_flight("reply", (executed, end), (self.x_at(due), start));
-        } else if exchange.executed.is_some() {
-            let is_reply_hidden = !self.has_happened(exchange.last());
-            if is_reply_hidden {
-                self.out.open("g", &[("class", &"future")]);
-            }
-            self.reply(exchange, executed, last, (start, end));
-            if is_reply_hidden {
-                self.out.close();
+        match exchange.executed {
+            None if exchange.fan.is_some() => self.lost_request(sent, start, server.middle),
+            None => self.lost_request(sent, start, short_of(end, start)),
+            Some(at) => {
+                let class = if symbol.is_some() { "access" } else { "request" };
+                self.message(class, ((sent, start), (executed, end)), at, symbol);
+                self.reply(exchange, executed, (start, end));
             }
         }
         self.out.close();
         Some((sent, executed))
+    }
+
+    /// Returns whether the label of a request is where it is sent. One that says what it did is where it arrives.
+    fn is_labelled_at_sender(&self, index: usize) -> bool {
+        let exchange = &self.scene.exchanges[index];
+        let has_result = self.is_simple() && self.scene.outline.results.contains_key(&Element::Exchange(index as u32));
+        exchange.is_command() && (exchange.fan.is_some() || !has_result)
     }
 
     /// Returns the time at which a delayed reply will arrive, or `None` if it has arrived, is lost or takes no time.
@@ -141,30 +134,69 @@ impl Renderer<'_> {
         }
     }
 
-    /// Draws a message as far as it has come.
-    fn in_flight(&mut self, class: &str, from: (i64, i64), to: (i64, i64)) {
-        self.obstacles.add_line((from, to));
-        let tip = self.travelled(from, to);
-        self.halo(tip.0, tip.1);
-        self.segment(class, from, tip);
-        self.head(from, tip);
+    /// Draws a message as far as it has come, and the `symbol` of its result once it has arrived.
+    fn message(&mut self, class: &str, (from, to): Line, arrival: Point, symbol: Option<ResultShape>) {
+        // Dense timelines show only the result.
+        let has_line = symbol.is_none() || !self.dense;
+        let end = if symbol.is_some() { (to.0, to.1 - (to.1 - from.1).signum() * MARKER_RADIUS) } else { to };
+        if symbol.is_none() {
+            self.obstacles.add_line((from, to));
+        } else {
+            self.obstacles.add(Rect::around(to.0, to.1, 8));
+            if has_line {
+                self.obstacles.add_faint_line((from, to));
+            }
+        }
+        let has_arrived = self.is_future || (self.has_happened(arrival) && self.has_reached(arrival.time));
+        let tip = if has_arrived { end } else { self.travelled(from, end) };
+        let is_delayed = from.0 < to.0 && !self.dense;
+        if has_line {
+            self.segment(&format!("{class}{}", if is_delayed { " growing" } else { "" }), from, tip);
+        }
+        if is_delayed {
+            self.open_from(self.options.present.map_or(arrival.time, |present| present.time.min(arrival.time)), true);
+        }
+        if symbol.is_some() || !has_arrived || (is_delayed && self.is_simple()) {
+            self.halo(tip.0, if has_arrived { to.1 } else { tip.1 });
+        }
+        if symbol != Some(ResultShape::Read) || !has_arrived {
+            self.head(from, tip);
+        }
+        if has_arrived && let Some(symbol) = symbol {
+            shapes::result(&mut self.out, symbol, to.0, to.1);
+        }
+        if is_delayed {
+            self.out.close();
+        }
     }
 
     /// Draws the reply if it was lost or took a visible amount of time.
-    fn reply(&mut self, exchange: &Exchange, executed: i64, last: i64, (start, end): (i64, i64)) {
+    fn reply(&mut self, exchange: &Exchange, executed: i64, (start, end): (i64, i64)) {
+        let last = exchange.last();
         if exchange.is_lost() {
             // If the connection broke, the reply is lost at that time. Otherwise it is lost as it leaves the server.
-            let is_cut_off = matches!(exchange.failure, Some((_, LossReason::Disconnected)));
-            let lost = if is_cut_off { last } else { executed };
-            let x = lost + 8;
-            let y = end - LOST_MARKER_OFFSET;
+            let (lost, known) = match exchange.failure {
+                Some((_, LossReason::Disconnected)) => (self.x(last), last),
+                Some((_, LossReason::ReplyLost)) => (executed, exchange.anchor()),
+                _ => (executed, last),
+            };
+            let (x, y) = (lost + 12, short_of(end, start));
+            self.open_from(known.time, self.has_happened(known));
             self.line("reply", (lost + 3, end), (x, y));
             self.lost(x, y);
-        } else if exchange.received.is_some_and(|received| received.time > exchange.anchor().time)
-            && last - executed >= 3
-        {
-            let answered = if exchange.blocked_description.is_some() { last } else { executed };
-            self.arrow("reply", (answered, end), (last, start));
+            return self.out.close();
+        }
+        // A delayed reply travels on even if its client is no longer there.
+        let (arrival, x) = match (exchange.received, exchange.reply_due) {
+            (Some(received), _) => (received, self.x(received)),
+            (None, Some(time)) => (Point { time, ..last }, self.x_at(time)),
+            (None, None) => return,
+        };
+        if arrival.time > exchange.anchor().time && x - executed >= 3 {
+            let answered = if exchange.blocked_description.is_some() { last } else { exchange.anchor() };
+            self.open_from(answered.time, self.has_happened(answered));
+            self.message("reply", ((self.x(answered), end), (x, start)), arrival, None);
+            self.out.close();
         }
     }
 
@@ -173,33 +205,46 @@ impl Renderer<'_> {
         self.lost(x, end);
     }
 
-    /// Draws a resource request and its result. Dense timelines omit the line.
-    fn resource_request(&mut self, symbol: ResultShape, from: (i64, i64), to: (i64, i64)) {
-        if !self.dense {
-            self.obstacles.add_faint_line((from, to));
-            self.halo(to.0, to.1);
-            let tip = (to.0, to.1 - MARKER_RADIUS);
-            self.segment("access", from, tip);
-            if symbol != ResultShape::Read {
-                self.head(from, tip);
-            }
-        }
-        self.obstacles.add(Rect::around(to.0, to.1, 8));
-        shapes::result(&mut self.out, symbol, to.0, to.1);
-    }
-
-    /// Labels one client's commands where they leave it, or its resource requests where they arrive.
+    /// Labels one client's requests where they leave it, or where they arrive.
     fn stack_label(&mut self, indices: &[usize], anchor: Anchor) {
         let scene = self.scene;
-        let is_in_focus = |index: &usize| self.focus.contains(Element::Exchange(*index as u32));
-        let last_in_focus = indices.iter().rposition(is_in_focus);
-        // A lesson's slide can stop between two requests of one instant, so drop those after the last one in focus.
-        let indices = last_in_focus.map_or(indices, |last| &indices[..=last]);
-        let stack: Vec<&Exchange> = indices.iter().map(|index| &scene.exchanges[*index]).collect();
-        let (first, last) = (stack[0], stack[stack.len() - 1]);
-        let (Some(client), Some(server)) = (self.layout.bounds(first.client), self.layout.bounds(first.server)) else {
-            return;
-        };
+        let last_in =
+            |focus: &Focus| indices.iter().rposition(|index| focus.contains(Element::Exchange(*index as u32)));
+        // A lesson's slide can stop between two requests of one instant, so drop those after the last that it is about.
+        let all = last_in(&self.mentioned).map_or(indices, |last| &indices[..=last]);
+        let so_far = last_in(&self.focus).map_or(all, |last| &indices[..=last]);
+        let last = &scene.exchanges[so_far[so_far.len() - 1]];
+        let is_at_sender = self.is_labelled_at_sender(indices[0]);
+        let Some(bounds) = self.layout.bounds(if is_at_sender { last.client } else { last.server }) else { return };
+        let mut rows = if last.is_command() { bounds.upper_rows() } else { bounds.marker_rows() };
+        if is_at_sender {
+            // The extra row between the servers and the clients is the second choice.
+            rows.splice(1..1, self.layout.requests);
+        } else if last.is_command() {
+            rows.extend(self.layout.bounds(last.client).iter().flat_map(|client| client.upper_rows()));
+        }
+        let priority =
+            all.iter().map(|index| label_priority(&scene.exchanges[*index])).min().unwrap_or(Priority::Normal);
+        self.show_from(if is_at_sender { visible_from(last) } else { last.anchor() });
+        self.emphasize(|focus| last_in(focus).is_some(), true);
+        let first_label = self.labels.len();
+        // The place is chosen for the final text, so that the label does not move as the run plays.
+        let texts = self.stack_texts(all, |index| self.final_label(index));
+        for text in &texts {
+            self.label_at(priority, &self.lane_class(last.client), text, anchor, &rows);
+        }
+        self.make_fallbacks(first_label + 1);
+        let current = self.stack_texts(so_far, |index| self.current_label(index));
+        if current != texts {
+            self.reword(first_label, &current);
+        }
+        if !is_at_sender {
+            self.prefer_across(first_label, anchor.x, &bounds.label_rows());
+        }
+    }
+
+    /// Returns the alternative labels of a stack, longest first.
+    fn stack_texts(&self, indices: &[usize], label: impl Fn(usize) -> String) -> Vec<String> {
         let list = |mut parts: Vec<String>| {
             parts.dedup();
             if parts.len() > MAX_STACKED {
@@ -207,48 +252,32 @@ impl Renderer<'_> {
             }
             parts.join(", ")
         };
-        // The alternative labels, longest first.
-        let mut texts = vec![list(indices.iter().map(|index| self.exchange_label(*index)).collect())];
-        if stack.len() > 1 {
-            texts.push(list(stack.iter().map(|exchange| self.localize(&exchange.label).to_owned()).collect()));
-            texts.push(self.exchange_label(indices[indices.len() - 1]));
-            texts.push(self.localize(&last.label).to_owned());
+        let name = |index: usize| self.localize(&self.scene.exchanges[index].label).to_owned();
+        let mut texts = vec![list(indices.iter().copied().map(&label).collect())];
+        if let [_, .., last] = *indices {
+            texts.extend([list(indices.iter().copied().map(name).collect()), label(last), name(last)]);
         }
-        let priority = stack.iter().map(|exchange| label_priority(exchange)).min().unwrap_or(Priority::Normal);
-        let rows = if !first.is_command() {
-            server.marker_rows()
-        } else {
-            let mut rows = client.label_rows();
-            // The extra row between the clients and the servers is the second choice.
-            rows.splice(1..1, self.layout.requests);
-            rows
-        };
-        self.show_from(if last.is_command() { visible_from(last) } else { last.anchor() });
-        self.emphasize(last_in_focus.is_some(), true);
-        let first_label = self.labels.len();
-        for text in &texts {
-            self.label_at(priority, &self.lane_class(first.client), text, anchor, &rows);
-        }
-        self.make_fallbacks(first_label + 1);
-        if !first.is_command() {
-            self.prefer_under(first_label, anchor.x, server.middle);
-        }
+        texts
     }
 
     /// Returns the label of a request, with its result unless the request or its reply is still in flight.
-    fn exchange_label(&self, index: usize) -> String {
+    fn current_label(&self, index: usize) -> String {
         let exchange = &self.scene.exchanges[index];
-        let label = self.label_of(Element::Exchange(index as u32), &exchange.label);
         let awaits_reply = exchange.fan.is_none() && self.reply_due(exchange).is_some();
-        let is_under_way = !self.has_happened(exchange.anchor()) || awaits_reply;
-        if is_under_way && self.has_happened(visible_from(exchange)) {
-            return label.to_owned();
+        match self.is_labelled_at_sender(index) && (awaits_reply || !self.has_happened(exchange.anchor())) {
+            true => self.localize(&exchange.label).to_owned(),
+            false => self.final_label(index),
         }
-        let plain = self.scene.outline.results.get(&Element::Exchange(index as u32)).filter(|_| self.is_simple());
+    }
+
+    /// Returns the label of a request with its result.
+    fn final_label(&self, index: usize) -> String {
+        let (element, exchange) = (Element::Exchange(index as u32), &self.scene.exchanges[index]);
+        let plain = self.scene.outline.results.get(&element).filter(|_| self.is_simple());
         match exchange.fan {
             Some(fan) => self.localize(&self.scene.fans[fan as usize].label).to_owned(),
             None if exchange.is_command() => self.localize(plain.unwrap_or(&exchange.label_with_reply())).to_owned(),
-            None => label.to_owned(),
+            None => self.label_of(element, &exchange.label).to_owned(),
         }
     }
 
@@ -279,6 +308,11 @@ impl Renderer<'_> {
         self.obstacles.add(Rect::around(x, y, 5));
         self.lost_marker(x, y);
     }
+}
+
+/// Returns the y coordinate of the marker for a message that is lost between those of a server and a client.
+fn short_of(server: i64, client: i64) -> i64 {
+    server + (client - server).signum() * LOST_MARKER_OFFSET
 }
 
 /// Returns the point from which a request is drawn: its sending if it takes time to arrive, or else its arrival.

@@ -4,7 +4,7 @@ use locklab_history::time::{Rounded, Span, Time};
 use locklab_i18n::{Localize, tr};
 
 use super::geometry::{BOLD_FONT_SIZE, LABEL_FONT_SIZE, fit_text, text_width};
-use super::layout::NAME_GAP;
+use super::layout::{NAME_GAP, STRIP_HEIGHT};
 use super::{Renderer, STYLE, StyleSheet, shapes, tone_class};
 use crate::{AxisMode, LaneOwner, Prominence, Tone};
 
@@ -89,7 +89,7 @@ impl Renderer<'_> {
                     ("rx", &6),
                 ],
             );
-            if matches!(lane.owner, LaneOwner::Client(_)) {
+            if matches!(lane.owner, LaneOwner::Client(_)) && !self.is_simple() {
                 let right = left + width;
                 self.out.leaf(
                     "line",
@@ -116,7 +116,12 @@ impl Renderer<'_> {
             let class = self.lane_class(bounds.lane);
             self.out.text(
                 "text",
-                &[("class", &class), ("x", &x), ("y", &(bounds.middle + 4)), ("text-anchor", &"end")],
+                &[
+                    ("class", &class),
+                    ("x", &x),
+                    ("y", &(bounds.values.map_or(bounds.middle, |top| top + STRIP_HEIGHT / 2) + 4)),
+                    ("text-anchor", &"end"),
+                ],
                 &fit_text(&name, BOLD_FONT_SIZE, x),
             );
         }
@@ -125,7 +130,9 @@ impl Renderer<'_> {
 
     pub(super) fn ticks(&mut self) {
         self.out.open("g", &[("class", &"axis")]);
-        let (top, bottom) = (self.layout.lanes.first().map_or(0, |bounds| bounds.top), self.layout.axis);
+        let bottom = self.layout.axis;
+        // A simple timeline has no grid.
+        let top = self.layout.lanes.first().filter(|_| !self.is_simple()).map_or(bottom - 2, |bounds| bounds.top);
         // The first x coordinate that is clear of the previous tick's label.
         let mut free_from = i64::MIN;
         let end = self.layout.left + self.axis.width() - self.scroll_offset();
@@ -161,13 +168,11 @@ impl Renderer<'_> {
     /// Returns candidate ticks in the rendered range: event times, or round numbers on a linear axis.
     fn tick_times(&self) -> Vec<Time> {
         let (first, last) = self.rendered_range();
-        let instant =
-            |x: i64| self.axis.time_at((x - self.layout.left + self.scroll_offset()).clamp(0, self.axis.width()));
-        let (first, last) = (instant(first), instant(last));
+        let (first, last) = (self.time_at(first), self.time_at(last));
         let end = self.axis.end();
         if self.options.axis == AxisMode::Linear {
             // Use the smallest step of 1, 2 or 5 times a power of ten that keeps ticks `spacing` pixels apart.
-            let spacing = if self.is_simple() { 100 } else { 56 };
+            let spacing = if self.is_simple() { 64 } else { 56 };
             let min_step = (end.0 / (self.axis.width().max(spacing) / spacing).cast_unsigned()).max(1);
             let power = 10_u64.pow(min_step.ilog10());
             let step = [1, 2, 5, 10]

@@ -2,9 +2,10 @@
 
 use locklab_checker::Property;
 
-use super::Renderer;
 use super::captions::{Caption, GAP, ROW_HEIGHT, arrange};
 use super::geometry::{LABEL_FONT_SIZE, Rect, text_width};
+use super::layout::LaneBounds;
+use super::{Hover, Renderer};
 use crate::{Highlight, LaneOwner};
 
 impl Renderer<'_> {
@@ -33,34 +34,30 @@ impl Renderer<'_> {
     fn highlight(&mut self, index: usize, highlight: &Highlight, caption: Option<&Caption>) {
         let start = highlight.start(self.scene);
         let (from, until) = self.extent(highlight);
-        if !self.is_visible(from, until) || !self.has_happened(highlight.evident_at(self.scene)) {
+        if !self.is_visible(from, until) {
+            return;
+        }
+        let lanes = self.involved_lanes(highlight);
+        let frame = self.reserve_overlap_frame(highlight, &lanes);
+        let evident_at = highlight.evident_at(self.scene);
+        if !self.has_happened(evident_at) {
             return;
         }
         let is_over = self.has_reached(highlight.until_in(self.scene));
         // A violation stands out on the slide that reveals it, and is dimmed once it is over.
-        self.emphasize(self.focus.reveals(highlight), is_over && !self.is_still_overlapping(highlight));
+        self.emphasize(|focus| focus.reveals(highlight), is_over && !self.is_still_overlapping(highlight));
+        let growing = if from < until { " growing" } else { "" };
         let until = until.min(self.present_x()).max(from);
-        let is_involved = |owner: LaneOwner| match owner {
-            LaneOwner::Client(client) => highlight.clients.contains(&client),
-            LaneOwner::Resource(_) | LaneOwner::ThirdParty => highlight.resource == Some(owner),
-            LaneOwner::Faults | LaneOwner::Lock(_) | LaneOwner::Node(_) => false,
-        };
-        let lanes: Vec<_> = self
-            .layout
-            .lanes
-            .iter()
-            .filter(|bounds| is_involved(self.scene.lanes[usize::from(bounds.lane.0)].owner))
-            .copied()
-            .collect();
         let id = format!("{}highlight-{index}", self.options.prefix);
         let tone = if highlight.is_harmful { "broken" } else { "plain" };
-        let (at, x) = (highlight.from.0, from - self.layout.left);
+        let at = if self.options.hover == Hover::Page { evident_at.time.0 } else { highlight.from.0 };
+        let x = from - self.layout.left;
         let (from, until) = self.clamp_to_rendered(from, until);
         self.out.open(
             "g",
             &[
                 ("id", &id),
-                ("class", &format!("element highlight {tone}{}", self.emphasis.class())),
+                ("class", &format!("element highlight {tone}{}{growing}", self.emphasis.class())),
                 ("data-x", &x),
                 ("data-at", &at),
                 ("data-first", &start.event),
@@ -77,8 +74,13 @@ impl Renderer<'_> {
                 &[("class", &"shade"), ("x", &from), ("y", &bounds.top), ("width", &width), ("height", &height)],
             );
         }
-        if let (Property::MutualExclusion, [first, .., last]) = (highlight.property, &lanes[..]) {
-            self.overlap_frame(Rect { left: from, top: first.top, right: until, bottom: last.bottom });
+        if let Some(Rect { left, top, right, bottom }) = frame {
+            // The frame stays open for as long as the overlap lasts.
+            let (right, end) = if is_over { (right, " Z") } else { (until, "") };
+            self.out.leaf(
+                "path",
+                &[("class", &"overlap"), ("d", &format!("M{right},{top} H{left} V{bottom} H{right}{end}"))],
+            );
         }
         match caption {
             Some(caption) if is_over => self.caption(caption, from, until),
@@ -95,7 +97,9 @@ impl Renderer<'_> {
                 self.caption(&Caption { lines, anchor, ..*caption }, from, until);
             }
             // An instantaneous violation that got no caption is easy to miss, so point at it on each lane.
-            None if until == from => lanes.iter().for_each(|bounds| self.pointer(from, bounds.top + 9)),
+            None if until == from && !self.is_simple() => {
+                lanes.iter().for_each(|bounds| self.pointer(from, bounds.top + 9))
+            }
             None => {}
         }
         self.out.close();
@@ -106,12 +110,27 @@ impl Renderer<'_> {
         self.options.present.is_some_and(|present| highlight.is_overlap_at(self.scene, present))
     }
 
-    /// Frames the lanes of concurrent holders. The frame is wider than the overlap, so even an instant is visible.
-    fn overlap_frame(&mut self, overlap: Rect) {
-        const MARGIN: i64 = 4;
-        let Rect { left, top, right, bottom } = overlap;
-        let path = format!("M{0},{top} H{1} V{bottom} H{0} Z", left - MARGIN, right + MARGIN);
-        self.out.leaf("path", &[("class", &"overlap"), ("d", &path)]);
+    fn involved_lanes(&self, highlight: &Highlight) -> Vec<LaneBounds> {
+        let is_involved = |bounds: &LaneBounds| match self.scene.lanes[usize::from(bounds.lane.0)].owner {
+            LaneOwner::Client(client) => highlight.clients.contains(&client),
+            owner => highlight.resource == Some(owner),
+        };
+        self.layout.lanes.iter().copied().filter(is_involved).collect()
+    }
+
+    /// Returns the frame around the lanes of concurrent holders, and keeps labels off it. The frame of a very short
+    /// overlap is widened, so that even an instant is visible.
+    fn reserve_overlap_frame(&mut self, highlight: &Highlight, lanes: &[LaneBounds]) -> Option<Rect> {
+        const MIN_WIDTH: i64 = 8;
+        let (Property::MutualExclusion, [first, .., last]) = (highlight.property, lanes) else { return None };
+        let (from, until) = self.extent(highlight);
+        let margin = (MIN_WIDTH - (until - from)).max(0) / 2;
+        let (left, right) = self.clamp_to_rendered(from - margin, until + margin);
+        let (top, bottom) = (first.top - 1, last.bottom + 1);
+        for x in [left, right] {
+            self.obstacles.add_faint_line(((x, top), (x, bottom)));
+        }
+        Some(Rect { left, top, right, bottom })
     }
 
     /// Draws a caption with a bracket that spans the violation, or a pointer if it is instantaneous.

@@ -4,12 +4,15 @@
 //! acceptable, the label is omitted, leaving only the tooltip.
 //!
 //! Two kinds of label have a background. A *pill* names a pause, crash or outage. A *callout* names an event in focus,
-//! which is one that a lesson's slide is about. Callouts choose first, and may cover a line.
+//! which is one that a lesson's slide is about. A label that is a callout on any slide is a *key* label. Key labels
+//! choose first, keep their place on every slide, and cover a line rather than be omitted.
+
+use locklab_history::time::Time;
 
 use super::Renderer;
 use super::ambiguity::{Ambiguity, Anchor};
 use super::emphasis::Emphasis;
-use super::geometry::{BOLD_FONT_SIZE, LABEL_FONT_SIZE, Rect, text_width};
+use super::geometry::{LABEL_FONT_SIZE, Rect, text_width};
 use super::layout::LABEL_HEIGHT;
 
 /// The order in which labels choose their positions.
@@ -36,14 +39,20 @@ pub(super) struct Label {
     candidates: Vec<Rect>,
     /// Whether its element has not happened yet. It then only takes up space.
     is_future: bool,
+    appears_at: Time,
+    is_mentioned: bool,
     /// Whether it is an alternative to the previous label, used only if that label finds no position.
     is_fallback: bool,
 }
 
 impl Label {
-    /// Returns whether it is drawn as a callout. An ordinary label inside a bar is not, because the bar stands out.
+    /// Returns whether it is a key label. An ordinary label inside a bar is not, because the bar stands out.
+    fn is_key(&self) -> bool {
+        self.is_mentioned && (!self.is_inside_bar() || self.priority == Priority::Pill)
+    }
+
     fn is_callout(&self) -> bool {
-        self.emphasis == Emphasis::Focus && (!self.is_inside_bar() || self.priority == Priority::Pill)
+        self.is_key() && self.emphasis == Emphasis::Focus
     }
 
     /// Returns whether it is inside a bar. During playback, it then appears only once the bar is long enough.
@@ -53,10 +62,10 @@ impl Label {
 }
 
 /// The distances at which a label is tried beside its anchor, in pixels. The larger ones clear a neighboring arrow.
-const GAPS: [i64; 6] = [7, 10, 14, 20, 28, 36];
+const GAPS: [i64; 7] = [7, 10, 14, 20, 28, 36, 46];
 
 /// The padding on each side of a label with a background, in pixels.
-const PILL_PADDING: i64 = 6;
+const PILL_PADDING: i64 = 4;
 
 impl Renderer<'_> {
     /// Requests a label at `x`. `rows` are the possible top edges, best first.
@@ -67,11 +76,11 @@ impl Renderer<'_> {
     /// Requests a label to the right or left of an anchor, or else across it.
     pub(super) fn label_at(&mut self, priority: Priority, class: &str, text: &str, anchor: Anchor, rows: &[i64]) {
         // A crowded timeline labels only faults and the events in focus.
-        if self.dense && class != "fault" && self.emphasis != Emphasis::Focus {
+        if self.dense && class != "fault" && !self.is_mentioned {
             return;
         }
         let x = anchor.x;
-        let width = self.label_width(text, priority == Priority::Pill || self.emphasis == Emphasis::Focus);
+        let width = label_width(text, priority == Priority::Pill || self.is_mentioned);
         let (first, last) = self.label_limits(x);
         let beside = [GAPS.map(|gap| x + gap), GAPS.map(|gap| x - gap - width)].concat();
         let across = [x - width / 2, x - PILL_PADDING, x + PILL_PADDING - width];
@@ -94,24 +103,28 @@ impl Renderer<'_> {
         self.labels[first..].iter_mut().for_each(|label| label.candidates.sort_by_key(|rect| rect.left > x));
     }
 
-    /// Makes `labels[first..]` try the position centered under the marker at `(x, y)` before any other position below
-    /// it. A label to one side could seem to belong to another marker.
-    pub(super) fn prefer_under(&mut self, first: usize, x: i64, y: i64) {
+    /// Makes `labels[first..]` try the positions across `x` first, row by row from the most centered. A label to one
+    /// side could seem to belong to another marker.
+    pub(super) fn prefer_across(&mut self, first: usize, x: i64, rows: &[i64]) {
         let (min_left, max_right) = self.label_limits(x);
         for label in &mut self.labels[first..] {
-            let Some(index) = label.candidates.iter().position(|rect| rect.top > y) else { continue };
-            let beside = label.candidates[index];
-            let width = beside.right - beside.left;
-            let left = (x - width / 2).min(max_right - width).max(min_left);
-            label.candidates.insert(index, Rect { left, right: left + width, ..beside });
+            let Some(index) = label.candidates.iter().position(|rect| rows.contains(&rect.top)) else { continue };
+            let width = label.candidates[index].right - label.candidates[index].left;
+            let lefts =
+                [4, 5, 3, 6, 2, 7, 1].map(|eighths| (x - width * eighths / 8).min(max_right - width).max(min_left));
+            let across = rows
+                .iter()
+                .flat_map(|&top| lefts.map(|left| Rect { left, top, right: left + width, bottom: top + LABEL_HEIGHT }));
+            label.candidates.splice(index..index, across);
         }
     }
 
-    fn label_width(&self, text: &str, has_background: bool) -> i64 {
-        match (has_background, self.emphasis) {
-            (true, Emphasis::Focus) => text_width(text, BOLD_FONT_SIZE) + PILL_PADDING,
-            (true, _) => text_width(text, LABEL_FONT_SIZE) + 2 * PILL_PADDING,
-            (false, _) => text_width(text, LABEL_FONT_SIZE),
+    /// Gives each of `labels[first..]` the first of `texts` that fits in its place.
+    pub(super) fn reword(&mut self, first: usize, texts: &[String]) {
+        for label in &mut self.labels[first..] {
+            let room = text_width(&label.text, LABEL_FONT_SIZE);
+            let fitting = texts.iter().find(|text| text_width(text, LABEL_FONT_SIZE) <= room);
+            label.text = fitting.or(texts.last()).cloned().unwrap_or_default();
         }
     }
 
@@ -131,7 +144,7 @@ impl Renderer<'_> {
         range: (i64, i64),
         rows: &[i64],
     ) {
-        let width = self.label_width(text, priority == Priority::Pill);
+        let width = label_width(text, priority == Priority::Pill);
         let (from, until) = self.clamp_to_viewport(range.0, range.1);
         let lefts = (from + 7..until - width).step_by(8);
         let positions = rows.iter().flat_map(|top| lefts.clone().map(move |left| (left, *top)));
@@ -157,6 +170,8 @@ impl Renderer<'_> {
                 text: text.to_owned(),
                 candidates,
                 is_future: self.is_future,
+                appears_at: self.appears_at,
+                is_mentioned: self.is_mentioned,
                 anchor,
                 is_fallback: false,
             });
@@ -166,9 +181,9 @@ impl Renderer<'_> {
     /// Places and draws the requested labels.
     pub(super) fn place_labels(&mut self) {
         let mut labels = std::mem::take(&mut self.labels);
-        // Callouts choose first. Pills are the last among them, because they have the most positions to choose from.
-        let is_pill_callout = |label: &Label| label.is_callout() && label.priority == Priority::Pill;
-        labels.sort_by_key(|label| (!label.is_callout(), is_pill_callout(label), label.priority));
+        // Key labels choose first. Pills are the last among them, because they have the most positions to choose from.
+        labels
+            .sort_by_key(|label| (!label.is_key(), label.is_key() && label.priority == Priority::Pill, label.priority));
         self.out.open("g", &[("class", &"labels")]);
         // Whether the latest label, or one of its fallbacks, has found a position.
         let mut is_placed = false;
@@ -185,7 +200,8 @@ impl Renderer<'_> {
             // In a simplified timeline, a pill appears at once, because it is the fault's only label.
             let waits_for_bar = label.is_inside_bar() && !(self.is_simple() && label.priority == Priority::Pill);
             if !label.is_future && (!waits_for_bar || rect.right <= self.present_x()) {
-                self.draw_label(label, rect);
+                let fits_at = if waits_for_bar { self.time_at(rect.right) } else { Time::START };
+                self.draw_label(label, rect, label.appears_at.max(fits_at));
             }
         }
         self.out.close();
@@ -193,23 +209,26 @@ impl Renderer<'_> {
 
     /// Finds a place for a label. If it `has_fallback`, no other event's line may separate it from its anchor.
     fn best_position(&mut self, label: &Label, has_fallback: bool) -> Option<Rect> {
-        // Callouts and pills have been placed by now. The remaining labels have no background and must avoid hatching.
-        if label.priority > Priority::Pill && !label.is_callout() {
+        // Key labels and pills have been placed by now. The others have no background and must avoid hatching.
+        if label.priority > Priority::Pill && !label.is_key() {
             self.hatching.drain(..).for_each(|rect| self.obstacles.add(rect));
         }
         let faults = if label.priority == Priority::Pill { &[] } else { &self.hatching[..] };
-        let mut best: Option<(Ambiguity, Rect)> = None;
+        let mut best: Option<((bool, Ambiguity), Rect)> = None;
         for rect in label.candidates.iter().copied().filter(|rect| self.obstacles.is_clear_of_shapes(rect)) {
-            // A callout is rated only up to the playback position, because the lines beyond it are not drawn yet. Any
-            // other label is rated in full, so that it does not move as the run plays.
-            let right = if label.is_callout() { self.present_x().clamp(rect.left, rect.right) } else { rect.right };
-            let ambiguity = Ambiguity::new(Rect { right, ..rect }, label.anchor, &self.obstacles, faults);
+            // A background is a pixel higher than its text on each side.
+            let margin = i64::from(label.is_key() || label.priority == Priority::Pill);
+            let outline = Rect { top: rect.top - margin, bottom: rect.bottom + margin, ..rect };
+            let ambiguity = Ambiguity::new(outline, label.anchor, &self.obstacles, faults);
             if ambiguity == Ambiguity::default() {
                 return Some(rect);
             }
-            let is_allowed = self.tolerates(label, ambiguity) && !(has_fallback && ambiguity.is_detached);
-            if is_allowed && best.is_none_or(|(least, _)| ambiguity < least) {
-                best = Some((ambiguity, rect));
+            // In a simple timeline, nothing is worse than a line through a label.
+            let is_crossed = self.is_simple() && ambiguity.covers_line();
+            let is_allowed =
+                self.tolerates(label, ambiguity) && !(has_fallback && (ambiguity.is_detached || is_crossed));
+            if is_allowed && best.is_none_or(|(least, _)| (is_crossed, ambiguity) < least) {
+                best = Some(((is_crossed, ambiguity), rect));
             }
         }
         best.map(|(_, rect)| rect)
@@ -218,31 +237,43 @@ impl Renderer<'_> {
     /// Returns whether a label is better drawn with this ambiguity than omitted.
     fn tolerates(&self, label: &Label, ambiguity: Ambiguity) -> bool {
         let is_misleading = ambiguity.is_out_of_order || ambiguity.covers_slanted_line;
-        // The simple timeline has few labels, so an event's label may cover another event's line rather than be lost.
-        let is_essential = self.is_simple() && label.priority < Priority::Low && !label.is_inside_bar();
-        let is_legible = !ambiguity.covers_own_line && (is_essential || !ambiguity.covers_other_line);
-        label.is_callout() || (is_legible && !is_misleading)
+        let is_legible = match self.is_simple() {
+            // The name of a fault may cover a line rather than be lost.
+            true => !ambiguity.covers_line() || label.priority <= Priority::Highest,
+            false => !ambiguity.covers_own_line && !ambiguity.covers_other_line,
+        };
+        label.is_key() || (is_legible && !is_misleading)
     }
 
-    fn draw_label(&mut self, label: &Label, rect: Rect) {
+    fn draw_label(&mut self, label: &Label, rect: Rect, at: Time) {
         let emphasis = if label.is_callout() { " callout" } else { label.emphasis.class() };
         let class = format!("{}{emphasis}", label.class);
-        let mut x = rect.left;
+
         if label.priority == Priority::Pill || label.is_callout() {
             let width = rect.right - rect.left;
             self.out.leaf(
                 "rect",
                 &[
                     ("class", &format!("pill {class}")),
-                    ("x", &x),
+                    ("data-at", &at.0),
+                    ("x", &rect.left),
                     ("y", &(rect.top - 1)),
                     ("width", &width),
                     ("height", &(LABEL_HEIGHT + 2)),
                     ("rx", &8),
                 ],
             );
-            x += if label.is_callout() { width / 2 } else { PILL_PADDING };
         }
-        self.out.text("text", &[("class", &class), ("x", &x), ("y", &(rect.top + 11))], &label.text);
+        // The width is only an estimate, so a text is centered on its background or on its event.
+        let is_across = label.anchor.is_some_and(|anchor| (rect.left..rect.right).contains(&anchor.x));
+        let is_centered = is_across || label.is_key() || label.priority == Priority::Pill;
+        let (x, y) = (if is_centered { rect.left.midpoint(rect.right) } else { rect.left }, rect.top + 11);
+        let attributes: [(&str, &dyn std::fmt::Display); 5] =
+            [("class", &class), ("data-at", &at.0), ("x", &x), ("y", &y), ("text-anchor", &"middle")];
+        self.out.text("text", &attributes[..if is_centered { 5 } else { 4 }], &label.text);
     }
+}
+
+fn label_width(text: &str, has_background: bool) -> i64 {
+    text_width(text, LABEL_FONT_SIZE) + if has_background { 2 * PILL_PADDING } else { 0 }
 }

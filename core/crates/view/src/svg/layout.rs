@@ -3,7 +3,7 @@
 use super::captions;
 use super::geometry::{BOLD_FONT_SIZE, text_width};
 use super::{Detail, Options};
-use crate::{Axis, LaneId, LaneOwner, MarkKind, Prominence, Scene};
+use crate::{Axis, BarKind, Element, Focus, LaneId, LaneOwner, MarkKind, Prominence, Scene};
 
 /// The height of a label.
 pub(super) const LABEL_HEIGHT: i64 = 14;
@@ -11,6 +11,8 @@ pub(super) const LABEL_HEIGHT: i64 = 14;
 pub(super) const ROW_HEIGHT: i64 = 15;
 /// The height of the row for a store's badges.
 pub(super) const BADGE_HEIGHT: i64 = 20;
+/// The height of a strip that shows a stored value.
+pub(super) const STRIP_HEIGHT: i64 = 20;
 /// The distance from the end of a lane's name to the plot.
 pub(super) const NAME_GAP: i64 = 12;
 
@@ -48,6 +50,8 @@ pub(super) struct LaneBounds {
     pub bars_end: i64,
     /// The y coordinate of its lifeline and markers.
     pub middle: i64,
+    /// The top of its strips of values, if it has any.
+    pub values: Option<i64>,
 }
 
 impl LaneBounds {
@@ -67,9 +71,16 @@ impl LaneBounds {
         below.chain(above).collect()
     }
 
+    /// Like [`LaneBounds::label_rows`], with the rows above the bars first.
+    pub fn upper_rows(&self) -> Vec<i64> {
+        let mut rows = self.label_rows();
+        rows.sort_by_key(|top| *top > self.bars);
+        rows
+    }
+
     /// Returns the rows for the label of a marker on the lifeline, nearest first.
     pub fn marker_rows(&self) -> Vec<i64> {
-        [vec![self.middle_row()], self.label_rows()].concat()
+        self.values.is_none().then(|| self.middle_row()).into_iter().chain(self.label_rows()).collect()
     }
 }
 
@@ -102,30 +113,35 @@ pub(super) fn plot(scene: &Scene, options: &Options) -> (i64, i64) {
 }
 
 /// Computes the layout. `axis` must be the unzoomed axis, so that zooming does not move the lanes.
-pub(super) fn layout(scene: &Scene, options: &Options, axis: &Axis) -> Layout {
+pub(super) fn layout(scene: &Scene, options: &Options, mentioned: &Focus, axis: &Axis) -> Layout {
     let (left, width) = plot(scene, options);
     let captions_top = if options.headline.is_some() { 32 } else { 4 };
-    let caption_rows = if options.captions { captions::rows_needed(scene, options, axis, left) } else { 0 };
+    let is_simple = options.detail == Detail::Simple;
+    let caption_rows =
+        if options.captions && !is_simple { captions::rows_needed(scene, options, axis, left) } else { 0 };
     let owner = |lane: LaneId| scene.lanes[usize::from(lane.0)].owner;
-    let is_shown = |lane: &LaneId| options.detail.shows_lane(scene, *lane);
-    let shown: Vec<LaneId> = (0..scene.lanes.len() as u16).map(LaneId).filter(is_shown).collect();
+    let is_shown = |lane: &LaneId| options.detail.shows_lane(scene, *lane, mentioned);
+    let mut shown: Vec<LaneId> = (0..scene.lanes.len() as u16).map(LaneId).filter(is_shown).collect();
+    shown.sort_by_key(|lane| rank(owner(*lane)));
     let mut y = captions_top + caption_rows * captions::ROW_HEIGHT + 2;
     let (mut lanes, mut requests) = (Vec::new(), None);
     let badges = scene.badges();
     for lane in &shown {
         let is_compact = options.spacing == Spacing::Compact;
-        let is_first_server = requests.is_none() && matches!(owner(*lane), LaneOwner::Lock(_) | LaneOwner::Node(_));
-        if is_first_server && !is_compact && options.detail == Detail::Full {
+        let is_first_client = requests.is_none() && matches!(owner(*lane), LaneOwner::Client(_));
+        if is_first_client && !lanes.is_empty() && !is_compact && !is_simple {
             requests = Some(y - LANE_GAP);
             y += ROW_HEIGHT - LANE_GAP;
         }
         let has_few_lanes = shown.len() <= MAX_ROOMY_LANES;
-        let mut bounds = lane_bounds(scene, *lane, y, options.spacing, has_few_lanes);
+        let mut bounds = lane_bounds(scene, *lane, y, options, has_few_lanes);
         if !is_compact && width < MIN_WIDE_PLOT && owner(*lane).receives_effects() {
             bounds.bottom += ROW_HEIGHT;
         }
+        // A simple timeline has the same height whatever the outcome.
+        let keeps_room = is_simple && !is_compact && shown.last() == Some(lane) && owner(*lane).receives_effects();
         // Where height is scarce, a badge shares the row of the labels.
-        if (has_few_lanes || !is_compact) && badges.iter().any(|badge| badge.store == *lane) {
+        if keeps_room || ((has_few_lanes || !is_compact) && badges.iter().any(|badge| badge.store == *lane)) {
             bounds.bottom += BADGE_HEIGHT;
         }
         y = bounds.bottom + if is_compact { BAR_GAP } else { LANE_GAP };
@@ -134,29 +150,62 @@ pub(super) fn layout(scene: &Scene, options: &Options, axis: &Axis) -> Layout {
     Layout { lanes, captions_top, caption_rows, requests, left, width, axis: y, legend: y + 25 }
 }
 
-fn lane_bounds(scene: &Scene, id: LaneId, top: i64, spacing: Spacing, has_few_lanes: bool) -> LaneBounds {
+/// Orders the lanes from top to bottom.
+fn rank(owner: LaneOwner) -> u8 {
+    match owner {
+        LaneOwner::Faults => 0,
+        LaneOwner::Node(_) => 1,
+        LaneOwner::Lock(_) => 2,
+        LaneOwner::Client(_) => 3,
+        LaneOwner::Resource(_) | LaneOwner::ThirdParty => 4,
+    }
+}
+
+fn lane_bounds(scene: &Scene, id: LaneId, top: i64, options: &Options, has_few_lanes: bool) -> LaneBounds {
     let lane = &scene.lanes[usize::from(id.0)];
-    // The number of prominent marks whose labels need room, up to three.
-    let labelled = scene.marks.iter().filter(|mark| mark.lane == id && mark.prominence == Prominence::High);
-    let labels = labelled.filter(|mark| mark.kind != MarkKind::Recovery).take(3).count() as i64;
-    // The space above the bars, the height of one bar, and the space below. The spaces are for labels.
-    let (above, bar_height, below) = match lane.owner {
-        LaneOwner::Faults if spacing == Spacing::Compact => (18, 3, 0),
-        LaneOwner::Client(_) if spacing == Spacing::Compact => (3, 17, 18),
-        LaneOwner::Lock(_) | LaneOwner::Node(_) if spacing == Spacing::Compact => (0, 15, 0),
-        LaneOwner::Resource(_) | LaneOwner::ThirdParty if spacing == Spacing::Compact => (2, 12, 18),
-        LaneOwner::Faults => (20 + (labels - 1).max(0) * ROW_HEIGHT, 3, 1),
-        LaneOwner::Client(_) if has_few_lanes => (17, 22, 19),
-        LaneOwner::Client(_) => (6, 20, 19),
-        LaneOwner::Lock(_) | LaneOwner::Node(_) if has_few_lanes || labels > 0 => (4, 20, 18),
-        LaneOwner::Lock(_) | LaneOwner::Node(_) => (1, 16, 1),
-        LaneOwner::Resource(_) | LaneOwner::ThirdParty => (5, 12, 19),
-    };
+    let (above, bar_height, below) = heights(scene, id, options, has_few_lanes);
     let bars = top + above;
-    let bars_end = bars + i64::from(lane.rows.max(1)) * (bar_height + BAR_GAP) - BAR_GAP;
     // Fault markers are above the thin bars that show how long the faults last.
     let middle = if lane.owner == LaneOwner::Faults { bars - 9 } else { bars + bar_height / 2 };
-    LaneBounds { lane: id, top, bottom: bars_end + below, bars, bar_height, bars_end, middle }
+    // The markers of reads and writes sit on the upper edge of the values.
+    let strips = scene.outline.values.iter().filter(|strip| strip.lane == id).count() as i64;
+    let values = (options.detail == Detail::Simple && strips > 0).then_some(middle + 2);
+    let bars_end = match values {
+        Some(values) => values + strips * STRIP_HEIGHT - BAR_GAP,
+        None => bars + i64::from(lane.rows.max(1)) * (bar_height + BAR_GAP) - BAR_GAP,
+    };
+    LaneBounds { lane: id, top, bottom: bars_end + below, bars, bar_height, bars_end, middle, values }
+}
+
+/// Returns the space above a lane's bars, the height of one bar, and the space below. The spaces are for labels.
+fn heights(scene: &Scene, id: LaneId, options: &Options, has_few_lanes: bool) -> (i64, i64, i64) {
+    let (is_simple, is_compact) = (options.detail == Detail::Simple, options.spacing == Spacing::Compact);
+    // The number of prominent marks whose labels need room, up to three.
+    let marks = (0..).map(Element::Mark).zip(&scene.marks).filter(|(element, mark)| {
+        mark.prominence == Prominence::High
+            && mark.kind != MarkKind::Recovery
+            && options.detail.lane_of_mark(scene, *element, mark) == id
+            && !(is_simple && scene.outline.labels.get(element).is_some_and(|label| label.english().is_empty()))
+    });
+    let labels = marks.take(3).count() as i64;
+    let has_leases = || scene.bars.iter().any(|bar| bar.lane == id && bar.kind == BarKind::Lease);
+    match scene.lanes[usize::from(id.0)].owner {
+        LaneOwner::Faults if is_compact => (18, 3, 0),
+        LaneOwner::Faults => (20 + (labels - 1).max(0) * ROW_HEIGHT, 3, 1),
+        LaneOwner::Client(_) if is_compact => (18, 17, 3),
+        LaneOwner::Client(_) if has_few_lanes || is_simple => (17, 22, 19),
+        LaneOwner::Client(_) => (19, 20, 6),
+        LaneOwner::Lock(_) | LaneOwner::Node(_) => match (is_simple, is_compact) {
+            (true, true) if has_leases() => (16, 16, 0),
+            (true, false) if has_leases() || labels > 0 => (20, 28, 5),
+            (true, _) => (0, 12, 0),
+            (false, true) => (0, 15, 0),
+            (false, false) if has_few_lanes || labels > 0 => (18, 20, 4),
+            (false, false) => (1, 16, 1),
+        },
+        LaneOwner::Resource(_) | LaneOwner::ThirdParty if is_compact => (2, 12, 18),
+        LaneOwner::Resource(_) | LaneOwner::ThirdParty => (5, 12, 19),
+    }
 }
 
 impl Layout {

@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use locklab_history::time::Time;
 
 use super::ambiguity::Anchor;
-use super::emphasis::Emphasis;
 use super::geometry::Rect;
 use super::labels::Priority;
 use super::layout::LaneBounds;
@@ -26,8 +25,8 @@ impl Renderer<'_> {
             for (index, mark) in scene.marks.iter().enumerate() {
                 let element = Element::Mark(index as u32);
                 // A minor mark is drawn only if it has a label and a lesson's slide is about it.
-                let is_labelled_in_focus = self.focus.contains(element) && !self.localize(&mark.label).is_empty();
-                let is_drawn = (mark.prominence > Prominence::Low || is_labelled_in_focus)
+                let is_mentioned = self.mentioned.contains(element) && !self.localize(&mark.label).is_empty();
+                let is_drawn = (mark.prominence > Prominence::Low || is_mentioned)
                     && self.is_drawn(element)
                     && self.may_be_visible(mark.at, mark.at);
                 if is_drawn && (mark.prominence == Prominence::High) == prominent {
@@ -63,14 +62,13 @@ impl Renderer<'_> {
     }
 
     fn lane_of_mark(&self, element: Element, mark: &Mark) -> LaneId {
-        let moved_to = if self.is_simple() { self.scene.outline.moved.get(&element).copied() } else { None };
-        moved_to.unwrap_or(mark.lane)
+        self.options.detail.lane_of_mark(self.scene, element, mark)
     }
 
     fn mark(&mut self, element: Element, mark: &Mark, label: &str) {
         // A compact fault lane has only one row of labels, so skip recoveries. The ends of the faults' bars show them.
         let is_crowded = self.options.spacing == Spacing::Compact && !self.is_simple();
-        if is_crowded && mark.kind == MarkKind::Recovery && !self.focus.contains(element) {
+        if is_crowded && mark.kind == MarkKind::Recovery && !self.mentioned.contains(element) {
             return;
         }
         // In a dense timeline, the bar already shows the entry and exit.
@@ -87,14 +85,29 @@ impl Renderer<'_> {
         self.show_from(mark.at);
         self.group(element, &format!("mark {class}"), mark.at, mark.at);
         let top = bounds.bar_top(mark.row);
-        let y = bounds.middle + top - bounds.bars;
+        // The fault of a message is drawn on that message, where it leaves the lane.
+        let peer = self.scene.outline.peers.get(&element).filter(|_| self.is_simple());
+        let y = match peer.and_then(|peer| self.layout.bounds(*peer)) {
+            Some(peer) if peer.top > bounds.top => bounds.bars_end + 8,
+            Some(_) if self.scene.lanes[usize::from(bounds.lane.0)].owner.receives_effects() => bounds.bars - 18,
+            Some(_) => bounds.bars - 6,
+            None => bounds.middle + top - bounds.bars,
+        };
         if self.is_simple()
             && let Some(source) = self.scene.outline.grants.get(&element)
         {
-            self.grant(*source, (x, top + bounds.bar_height), &class);
+            self.grant(*source, (x, top), &class);
             self.out.close();
-            let rows: Vec<i64> = bounds.label_rows().into_iter().rev().collect();
-            return self.label_beside(Priority::High, &class, label, x, &rows);
+            let (first_label, rows) = (self.labels.len(), bounds.upper_rows());
+            let short = self.scene.outline.short_labels.get(&element).map_or("", |short| self.localize(short));
+            for text in [label, short] {
+                self.label_beside(Priority::High, &class, text, x, &rows);
+            }
+            return self.make_fallbacks(first_label + 1);
+        }
+        // Without a grant, the start of the bar says all.
+        if self.is_simple() && mark.kind == MarkKind::Entered && !self.is_mentioned {
+            return self.out.close();
         }
         if !matches!(mark.kind, MarkKind::Entered | MarkKind::Left | MarkKind::Note) {
             self.halo(x, y);
@@ -113,7 +126,7 @@ impl Renderer<'_> {
     fn grant(&mut self, source: LaneId, client: (i64, i64), tone: &str) {
         let Some(lease) = self.layout.bounds(source) else { return };
         self.out.open("g", &[("class", &format!("exchange {tone}"))]);
-        self.arrow("request", (client.0, lease.bars), client);
+        self.arrow("request", (client.0, lease.bars_end), client);
         self.out.close();
     }
 
@@ -123,22 +136,24 @@ impl Renderer<'_> {
         let mut rows = match bounds.lane {
             LaneId::FAULTS => bounds.marker_rows(),
             lane if self.scene.lanes[usize::from(lane.0)].owner.receives_effects() => bounds.marker_rows(),
-            // Try the rows above the bars first, because a client's requests need the row below.
-            _ => bounds.label_rows().into_iter().rev().collect(),
+            _ if self.is_simple() => bounds.upper_rows(),
+            // Try the rows below the bars first, because a client's commands need the row above.
+            _ => bounds.label_rows(),
         };
         let ends_lease = matches!(mark.kind, MarkKind::Expired | MarkKind::Removed | MarkKind::Lost);
-        let has_bars_below = bounds.bar_top(mark.row + 1) < bounds.bars_end;
-        // A label under the lane would seem to name the lease in the lower row, so keep only the rows above.
-        if ends_lease && has_bars_below {
-            rows.retain(|top| *top < bounds.bars);
+        // A label above the lane would seem to name the lease in the top row.
+        if ends_lease && mark.row > 0 {
+            rows.clear();
         }
         // The last resort is the marker's own row, where the label may cover a bar, but not a client's solid one.
         let is_client = matches!(self.scene.lanes[usize::from(bounds.lane.0)].owner, LaneOwner::Client(_));
-        if rows.is_empty() || (self.is_simple() && !is_client) || self.emphasis == Emphasis::Focus {
+        if rows.is_empty() || (self.is_simple() && !is_client) || self.is_mentioned {
             rows.push(bounds.middle_row() + bounds.bar_top(mark.row) - bounds.bars);
         }
         let is_important = mark.prominence == Prominence::High && mark.kind != MarkKind::Recovery;
         let priority = match (is_important, self.is_simple()) {
+            // What a client learns matters less than what happened.
+            (true, true) if is_client && ends_lease => Priority::Normal,
             (true, true) => Priority::Highest,
             (true, false) => Priority::Normal,
             (false, _) => Priority::Low,
@@ -203,7 +218,7 @@ impl Renderer<'_> {
             let (from, until) = self.clamp_to_rendered(from, until);
             let tone = self.lane_class(fold.client);
             self.show_from(fold.from);
-            self.group(Element::Fold(index as u32), &format!("fold {tone}"), fold.from, fold.until);
+            self.group(Element::Fold(index as u32), &format!("growing fold {tone}"), fold.from, fold.until);
             self.horizontal_line(from, until.min(self.present_x()), bounds.bars_end + 2);
             self.show_from(fold.until);
             self.label_within(Priority::Low, &tone, self.localize(&fold.label), (from, until), &bounds.label_rows());

@@ -1,5 +1,7 @@
 //! Renders a scene as SVG, with lanes from top to bottom and time from left to right.
 //!
+//! The lock's servers are above the clients and the data is below them, so commands go up and writes go down.
+//!
 //! # Styling
 //!
 //! Each client has a color. Red is only for damage or a stuck lock, and green for a request that the store was right to
@@ -20,6 +22,13 @@
 //! - With [`Options::present`], what has not happened yet has the class `future`, which hides it.
 //! - The elements of the events in [`Options::focus`] have the class `focus`. Others that have ended can have `past`.
 //! - With a [`Zoom`], content that scrolls is in groups of class `moving`, clipped to the plot.
+//!
+//! With [`Hover::Page`], a script can play a finished picture by hiding what is later than a time `t`:
+//!
+//! - Whatever appears at some time has `data-at`, or is in a group that has it. A label inside a bar appears once the
+//!   bar is long enough, and the head of a delayed message when it arrives.
+//! - Whatever grows with time has the class `growing`, or is in a group that has it. Clip it at the position of `t`.
+//! - If [`Options::mentioned`] includes the focus, no lane or label moves with the focus or with the present.
 
 mod ambiguity;
 mod badges;
@@ -28,6 +37,7 @@ mod captions;
 mod differences;
 mod emphasis;
 mod exchanges;
+mod findings;
 mod frame;
 mod geometry;
 mod highlights;
@@ -40,6 +50,8 @@ mod replications;
 pub(crate) mod shapes;
 #[cfg(test)]
 mod tests;
+mod time_left;
+mod values;
 mod zoom;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -84,7 +96,7 @@ pub struct Options {
     pub zoom: Option<Zoom>,
     /// The source of tooltips.
     pub hover: Hover,
-    /// Whether to name the violations above the lanes.
+    /// Whether [`Detail::Full`] names the violations above the lanes.
     pub captions: bool,
     /// The symbols in the legend, or `None` for those that the scene uses.
     pub legend: Option<Symbols>,
@@ -106,7 +118,7 @@ pub struct Options {
     pub focus: Vec<u32>,
     /// Whether to dim the elements that have ended and are not in focus. It needs both `focus` and `present`.
     pub dims_past: bool,
-    /// The indices of the events that earlier pictures were about. The simple level keeps their requests.
+    /// The indices of the events that any picture of this run is about. They are drawn, and their labels come first.
     pub mentioned: Vec<u32>,
 }
 
@@ -233,9 +245,13 @@ struct Renderer<'s> {
     hatching: Vec<Rect>,
     /// Whether the shapes and labels being drawn belong to the future, which is laid out but not shown.
     is_future: bool,
+    /// The time at which the shapes and labels being drawn appear.
+    appears_at: Time,
+    /// Whether the shapes and labels being drawn are `mentioned`.
+    is_mentioned: bool,
     /// The elements that show [`Options::focus`].
     focus: Focus<'s>,
-    /// The elements that show [`Options::mentioned`].
+    /// The elements that show [`Options::mentioned`] or the focus.
     mentioned: Focus<'s>,
     /// The emphasis of the shapes and labels being drawn.
     emphasis: Emphasis,
@@ -248,19 +264,22 @@ struct Renderer<'s> {
 impl<'s> Renderer<'s> {
     fn new(scene: &'s Scene, axis: &Axis, options: &'s Options) -> Renderer<'s> {
         let (_, width) = layout::plot(scene, options);
+        let mentioned = Focus::new(scene, &[&options.mentioned[..], &options.focus].concat());
         Renderer {
             scene,
             options,
             event_range: (0, 0),
             axis: axis.resized(options.zoom.map_or(width as u32, |zoom| zoom.axis_width)),
-            layout: layout::layout(scene, options, &axis.resized(width as u32)),
+            layout: layout::layout(scene, options, &mentioned, &axis.resized(width as u32)),
             out: Markup::default(),
             labels: Vec::new(),
             obstacles: Obstacles::default(),
             hatching: Vec::new(),
             is_future: false,
+            appears_at: Time::START,
+            is_mentioned: false,
             focus: Focus::new(scene, &options.focus),
-            mentioned: Focus::new(scene, &options.mentioned),
+            mentioned,
             emphasis: Emphasis::Normal,
             dense: false,
             last_drawn: BTreeMap::new(),
@@ -279,6 +298,7 @@ impl Renderer<'_> {
             self.cursor_line("cursor shown", offset);
         }
         self.ticks();
+        self.values();
         self.highlights();
         // In a dense timeline, draw arrows first so that they do not hide the bars.
         if self.dense {
@@ -291,8 +311,10 @@ impl Renderer<'_> {
         }
         self.replications();
         self.marks();
-        self.badges();
         self.first_difference();
+        self.badges();
+        self.findings();
+
         self.close_plot();
         self.lane_names();
         self.open_plot();
@@ -343,7 +365,7 @@ impl Renderer<'_> {
     /// Opens an element's group and adds its tooltip.
     fn group(&mut self, element: Element, class: &str, first: Point, last: Point) {
         let id = format!("{}{element}", self.options.prefix);
-        self.emphasize(self.focus.contains(element), self.has_happened(last));
+        self.emphasize(|focus| focus.contains(element), self.has_happened(last));
         let class = format!("element {class}{}{}", self.emphasis.class(), self.future_class());
         if self.options.hover == Hover::Page {
             return self.out.open_collapsible(&[("id", &id), ("class", &class), ("data-at", &first.time.0)]);

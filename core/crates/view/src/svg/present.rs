@@ -19,6 +19,20 @@ impl Renderer<'_> {
     /// Makes the following shapes and labels appear once `point` has happened.
     pub(super) fn show_from(&mut self, point: Point) {
         self.is_future = !self.has_happened(point);
+        self.appears_at = point.time;
+    }
+
+    /// Opens a group of shapes that appear at the time `at`.
+    pub(super) fn open_from(&mut self, at: Time, has_happened: bool) {
+        match has_happened {
+            true => self.out.open("g", &[("data-at", &at.0)]),
+            false => self.out.open("g", &[("class", &"future"), ("data-at", &at.0)]),
+        }
+    }
+
+    /// Returns the time at which intervals have grown up to `x`.
+    pub(super) fn time_at(&self, x: i64) -> Time {
+        self.axis.time_at((x - self.layout.left + self.scroll_offset()).clamp(0, self.axis.width()))
     }
 
     pub(super) fn future_class(&self) -> &'static str {

@@ -32,13 +32,13 @@ impl Renderer<'_> {
         let tone = tone_class(replication.tone);
         self.obstacles.add_line((start, end));
         self.show_from(replication.sent);
-        let end_is_in_focus = !self.focus.is_empty() && self.focus.end().time == replication.until.time;
-        self.emphasize(end_is_in_focus, self.has_happened(replication.until));
-        self.out.open("g", &[("class", &format!("exchange {tone}{}{}", self.emphasis.class(), self.future_class()))]);
+        self.emphasize(|focus| focus.has_event_at(replication.until.time), self.has_happened(replication.until));
+        let class = format!("exchange {tone}{}{}", self.emphasis.class(), self.future_class());
+        self.out.open("g", &[("class", &class), ("data-at", &replication.sent.time.0)]);
         // During playback, the line grows from the grant on. Its end appears only when the key arrives or is lost.
         self.show_from(replication.until);
-        self.segment("reply", start, if self.is_future { self.travelled(start, end) } else { end });
-        self.out.open("g", &[("class", &format!("exchange{}", self.future_class()))]);
+        self.segment("reply growing", start, if self.is_future { self.travelled(start, end) } else { end });
+        self.open_from(replication.until.time, !self.is_future);
         if replication.is_lost {
             self.lost(end.0, end.1);
             let label = tr!("never replicated");

@@ -1,0 +1,40 @@
+//! Fills the bar of a lease up to a height that shows the time left.
+//!
+//! A lease that runs out is a wedge, one that is renewed is a sawtooth, and a key without a TTL stays full.
+
+use std::fmt::Write;
+
+use locklab_history::time::Time;
+
+use super::Renderer;
+use super::geometry::Rect;
+use crate::Bar;
+
+/// A narrower bar is left empty, and a narrower tooth is merged into the next. In pixels.
+const MIN_WIDTH: i64 = 3;
+
+impl Renderer<'_> {
+    /// Fills `shown`, which is the part of `bar` that is in view and has happened.
+    pub(super) fn time_left(&mut self, bar: &Bar, shown: Rect) {
+        let ttls = bar.expiries.iter().filter_map(|(set, expiry)| Some(expiry.as_ref()?.0.saturating_sub(set.time.0)));
+        let longest = i128::from(ttls.max().unwrap_or(0).max(1));
+        let level = |expiry: Option<Time>, x: i64| {
+            let left = expiry.map_or(longest, |expiry| i128::from(expiry.0) - i128::from(self.time_at(x).0));
+            shown.bottom
+                - ((left.clamp(0, longest) * i128::from(shown.bottom - shown.top) + longest / 2) / longest) as i64
+        };
+        let ends = bar.expiries.iter().skip(1).map(|(set, _)| *set).chain([bar.until]);
+        let (mut teeth, mut from) = (String::new(), shown.left);
+        for (&(_, expiry), end) in bar.expiries.iter().zip(ends) {
+            let until = self.x(end).min(shown.right);
+            if until - from >= MIN_WIDTH {
+                let _ = write!(teeth, " V{} L{until},{}", level(expiry, from), level(expiry, until));
+                from = until;
+            }
+        }
+        if !teeth.is_empty() {
+            let path = format!("M{},{1}{teeth} V{1} Z", shown.left, shown.bottom);
+            self.out.leaf("path", &[("class", &"time-left"), ("d", &path)]);
+        }
+    }
+}
