@@ -5,6 +5,7 @@ use std::ops::Deref;
 use std::path::PathBuf;
 
 use anyhow::{Context, ensure};
+use locklab_core::api::{self, RunSpec, ScenarioSource};
 use thirtyfour::error::{WebDriverErrorInner, WebDriverResult};
 use thirtyfour::extensions::query::ElementQueryable;
 use thirtyfour::{By, WebDriver, WebElement};
@@ -43,9 +44,9 @@ pub fn visit_in_firefox(test: impl AsyncFnOnce(&Page) -> anyhow::Result<()>) -> 
 impl Page<'_> {
     /// Opens the page with `suffix` appended to its URL and waits for the first render.
     ///
-    /// Without a fragment, this loads the timeline of the default scenario, and forgets the user's work.
+    /// Without a fragment, this loads the timeline of `expiry/gc-pause`, and forgets the user's work.
     pub async fn open(&self, suffix: &str) -> anyhow::Result<()> {
-        let route = if suffix.contains('#') { "" } else { "#timeline" };
+        let route = if suffix.contains('#') { String::new() } else { link_to("expiry/gc-pause") };
         if !route.is_empty() {
             self.execute(
                 "if (location.protocol === 'http:') \
@@ -175,6 +176,14 @@ impl Deref for Page<'_> {
     fn deref(&self) -> &WebDriver {
         self.browser.driver()
     }
+}
+
+/// Returns the URL fragment that opens a built-in scenario.
+fn link_to(scenario: &str) -> String {
+    let spec = RunSpec::new(ScenarioSource::built_in(scenario).expect("a built-in scenario"));
+    let result = api::run(&spec).expect("built-in scenarios are valid");
+    let code = result.checked().and_then(|run| run.replay_code.as_ref()).expect("a simulated run has a replay code");
+    format!("#{code}")
 }
 
 async fn wait_for_render(driver: &WebDriver) -> anyhow::Result<()> {

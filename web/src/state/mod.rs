@@ -90,7 +90,8 @@ use locklab_core::view::svg::{Detail, Theme};
 use locklab_core::view::{AxisMode, LaneOwner};
 use yew::Reducible;
 
-const DEFAULT_SCENARIO: &str = "expiry/gc-pause";
+/// The story's shop, with its pause.
+const DEFAULT_SCENARIO: &str = "tour/paused-seller";
 
 /// Maximum number of runs compared with the primary run.
 pub const MAX_COMPARED: usize = 3;
@@ -266,7 +267,7 @@ pub enum Action {
 }
 
 impl State {
-    /// Creates the initial state, which shows the GC pause scenario.
+    /// Creates the initial state, which shows the default scenario.
     pub fn new(language: Language) -> State {
         let loaded = RunSource::built_in(DEFAULT_SCENARIO).and_then(|source| LoadedRun::new(&source));
         let loaded = Rc::new(loaded.expect("built-in scenarios are valid"));

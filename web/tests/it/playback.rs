@@ -65,7 +65,7 @@ fn a_comparison_plays_straight_through() {
 
 #[test]
 fn the_diagram_shows_a_rejected_write_beside_the_release_of_the_same_instant() {
-    let state = with_run("tour/paused-seller", "fenced").apply(Action::MoveCursor(Move::At(Time(14_000_000))));
+    let state = with_run("tour/paused-seller", "fenced").apply(Action::MoveCursor(Move::At(Time(17_500_000))));
     let html = render(state);
     let messages: Vec<&str> = html.split("class=\"message ").skip(1).collect();
     assert!(messages.len() == 2 && messages[0].contains("@release") && messages[1].contains("rejected"));

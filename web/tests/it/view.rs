@@ -64,7 +64,7 @@ fn navigation_keeps_the_embedded_view() {
 
 #[test]
 fn the_route_preserves_the_axis() {
-    let state = State::new(Language::English);
+    let state = with_run("expiry/gc-pause", "token-lua");
     assert_eq!(state.linear_end(), Some(Time(17_000_000)));
     let route = state.apply(Action::SetAxis(AxisMode::Adaptive)).route().expect("the run has a route");
     assert_eq!(state.apply(Action::Navigate(route)).linear_end(), None);

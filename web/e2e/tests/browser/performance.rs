@@ -176,7 +176,7 @@ async fn cold_loads(page: &Page<'_>) -> anyhow::Result<Timings> {
         let cdp = page.browser().driver().cdp();
         cdp.send_raw("Storage.clearDataForOrigin", json!({ "origin": origin, "storageTypes": "all" })).await?;
         cdp.send_raw("Network.clearBrowserCache", json!({})).await?;
-        page.open("").await?;
+        page.open("#timeline").await?;
         page.query(By::Css(".timeline svg")).first().await?;
         samples.push(page.execute(FIRST_PAINT, vec![]).await?.convert()?);
         // Each load starts a new renderer process, which resets the counter.

@@ -214,7 +214,7 @@ fn an_invalid_url_shows_an_error() -> anyhow::Result<()> {
             page.goto("about:blank").await?;
             page.open(&format!("#{text}")).await?;
             page.query(By::Css(".notice[role=alert]")).first().await?;
-            page.wait_for_digest(digest("expiry/gc-pause", "token-lua")).await?;
+            page.wait_for_digest(digest("tour/paused-seller", "token-lua")).await?;
         }
         page.click(".notice button").await?;
         assert!(page.find_all(By::Css(".notice")).await?.is_empty());

@@ -45,13 +45,13 @@ fn capture(name: &str, fragment: &str, clicks: &[&str], shown: &str) -> anyhow::
 #[test]
 #[ignore = "overwrites docs/pictures; run with cargo xtask screenshots"]
 fn page() -> anyhow::Result<()> {
-    capture("page", "", &[], ".timeline svg")
+    capture("page", "#timeline", &[], ".timeline svg")
 }
 
 #[test]
 #[ignore = "overwrites docs/pictures; run with cargo xtask screenshots"]
 fn compare() -> anyhow::Result<()> {
-    capture("compare", "", &["[name=compare] option[value=fenced]"], ".timelines > * + * svg")
+    capture("compare", "#timeline", &["[name=compare] option[value=fenced]"], ".timelines > * + * svg")
 }
 
 #[test]

@@ -38,7 +38,7 @@ const MAIN_SCENARIOS: [&str; 12] = [
     "tour/crash-before-expire",
     "tour/late-release",
     "tour/slow-sale",
-    "expiry/gc-pause",
+    "tour/paused-seller",
     "tour/failover",
     "tour/redlock",
     "tour/unlock-before-commit",
