@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use locklab_core::api::explore::{ExploreReport, ExploreRequest};
-use locklab_core::checker::RunVerdict;
+use locklab_core::checker::Ending;
 use locklab_core::search::scenario_budget;
 use locklab_core::simulator::{FaultBudget, FaultClass};
 
@@ -36,18 +36,22 @@ impl State {
         Some(JobRequest::Explore(search.request.clone()))
     }
 
+    /// Returns whether to offer a search. A run that has damaged the data or is deadlocked already shows a failure.
+    pub fn offers_search(&self) -> bool {
+        let has_failed = |ending| matches!(ending, Ending::Corrupted | Ending::HalfDone | Ending::Blocked);
+        !self.loaded.is_imported() && self.loaded.run().is_ok_and(|run| !has_failed(run.report.ending()))
+    }
+
     /// Returns whether the search has found a run that ends worse than the one on the timeline.
     pub fn has_worse_run(&self) -> bool {
         let (Some(JobStatus::Done(found)), Ok(shown)) = (self.search.as_ref().map(|it| &it.status), self.loaded.run())
         else {
             return false;
         };
-        let is_damaged = matches!(shown.report.run_verdict, RunVerdict::DataCorrupted | RunVerdict::HalfDone);
-        !is_damaged
-            && found
-                .counterexamples()
-                .next()
-                .is_some_and(|(worst, _)| shown.report.violated().all(|known| worst.rank() < known.rank()))
+        found
+            .counterexamples()
+            .next()
+            .is_some_and(|(worst, _)| shown.report.violated().all(|known| worst.rank() < known.rank()))
     }
 
     pub(super) fn apply_search_action(mut self, action: SearchAction) -> State {

@@ -50,3 +50,14 @@ fn a_search_that_runs_out_of_memory_is_unknown_and_shows_its_bounds() -> Result<
     assert!(html.contains("Unknown: memory limit") && html.contains("Faults: "));
     Ok(())
 }
+
+#[test]
+fn a_run_that_has_already_failed_offers_no_search() {
+    for (scenario, lock, is_offered) in [
+        ("tour/paused-seller", "token-lua", false),
+        ("tour/holder-crash", "setnx-del", false),
+        ("tour/paused-seller", "fenced", true),
+    ] {
+        assert_eq!(render(with_run(scenario, lock)).contains("find-failure"), is_offered, "{scenario}, {lock}");
+    }
+}

@@ -97,14 +97,14 @@ fn search_and_matrix_pass_axe() -> anyhow::Result<()> {
                 if language == Language::Chinese {
                     page.browser().set_width(360).await?;
                 }
-                for (route, selector) in [
-                    ("timeline", ".find-failure"),
-                    ("compare", ".matrix-card td.cell-safe, .matrix-card td.cell-corrupted"),
-                ] {
+                for (route, selector) in
+                    [("timeline", ".verdict"), ("compare", ".matrix-card td.cell-safe, .matrix-card td.cell-corrupted")]
+                {
                     page.goto("about:blank").await?;
                     page.open(&format!("?lang={}#{route}", language.tag())).await?;
                     page.query(By::Css(selector)).first().await?;
                     if route == "timeline" {
+                        page.select_scenario("expiry/short-pause").await?;
                         page.click(".find-failure").await?;
                         page.query(By::Css("a.open-counterexample")).first().await?;
                     }

@@ -41,10 +41,12 @@ pub fn verdict_line(state: &State, dispatch: &Callback<Action>) -> Html {
             <button type="button" class="why" onclick={in_panel(Action::ShowPanel(Panel::Explanation))}>
                 { messages.why }
             </button>
-            if !loaded.is_imported() {
+            if state.offers_search() {
                 <button type="button" class="find-failure" onclick={in_panel(Action::Search(SearchAction::Start))}>
                     { messages.find_failure }
                 </button>
+            }
+            if !loaded.is_imported() {
                 <button type="button" class="review-run"
                     onclick={dispatch.reform(|_| Action::Design(DesignAction::ReviewRun))}>
                     { messages.design_review }
