@@ -7,7 +7,7 @@ use locklab_core::choices::Choices;
 use locklab_core::history::{ClientEvent, Event, EventKind, FaultEvent, History, Phase};
 use locklab_core::scenario::Scenario;
 use locklab_core::search::{Search, SearchAnswer, SearchProgress};
-use locklab_core::teach::game::{LEVELS, Level, Move, Play, RepairResult, Verb};
+use locklab_core::teach::game::{LEVELS, Level, Move, Play, Remark, RepairResult, Verb};
 use locklab_core::time::Span;
 use locklab_core::{ClientId, simulator};
 use proptest::prelude::*;
@@ -56,16 +56,16 @@ fn each_solution_wins_and_some_repairs_stop_it() {
         v2: Use one command (SET NX EX): Stopped
         v3: Check the owner in a Lua script: Stopped
         v3: Add a replica: StillBroken
-        v4: Lock three servers (Redlock): StillBroken
+        v4: Lock five nodes (Redlock): StillBroken
         v4: Renew the lease with a watchdog: Stopped
         v4: Add a replica: StillBroken
-        v5: Lock three servers (Redlock): StillBroken
+        v5: Lock five nodes (Redlock): StillBroken
         v5: Add a replica: StillBroken
         v5: Check a fencing token at the data: Stopped
         failover: Use a longer TTL: StillBroken
         failover: Wait for one of two replicas (WAIT): Stopped
         failover: Check a version at the data: Stopped
-        redlock: Save every write to disk: Stopped
+        redlock: Save every write to disk: StillBroken
         redlock: Retry more often: StillBroken
         redlock: Check a version at the data: Stopped
         double-charge: Check a fencing token at the data: StillBroken
@@ -82,6 +82,8 @@ fn slow_work_needs_no_fault_and_beats_v4_but_not_the_watchdog() {
     assert!(!v5.is_won());
     assert_eq!(v4.listing(ClientId(0)).watchdog, None);
     assert!(v5.listing(ClientId(0)).watchdog.unwrap().line.sent.len() > 1);
+    let [first, second] = [0, 1].map(|client| v5.listing(ClientId(client)).watchdog.unwrap().every);
+    assert_eq!(first, second);
 }
 
 #[test]
@@ -91,7 +93,8 @@ fn a_repair_meets_the_fault_after_the_same_command() {
         ("v1", "s0ws1wc0", 1, RepairResult::Beaten),
         ("v1", "s0c0s1", 0, RepairResult::StillBroken),
         ("v1", "s0s1s0c0", 1, RepairResult::Stopped),
-        ("redlock", "s0s0j0j1s1s1s1s0", 0, RepairResult::StillBroken),
+        ("redlock", "s0s0j0j1j2s1s1s1s0", 0, RepairResult::StillBroken),
+        ("redlock", "s0s0b0b1b2s1s1s1s0", 0, RepairResult::Stopped),
     ] {
         let won = play(level, moves);
         assert!(won.is_won(), "{level} {moves}");
@@ -110,21 +113,30 @@ fn other_harm_and_refusals_get_a_sentence() {
         ("v4", "s0s0wwws1"),
         ("v5", "s0s0wwws1"),
         ("fencing", "s0s0wwws1s1s1s0"),
+        // B never sells, so A's write would have done no harm.
+        ("fencing", "s0s0wwws1s1c1s0"),
+        ("fencing", "s0wwwws1s1s1s0"),
         ("double-charge", "s0s0s0"),
         ("double-charge", "s0s0s0s0s0s1s1"),
         ("double-charge", "s0s0s0s1c1c0"),
     ] {
-        let remark = play(level, moves).remark();
-        writeln!(table, "{level}: {}", remark.as_ref().map_or("-", |text| text.english())).unwrap();
+        let sentence = match play(level, moves).remark() {
+            Some(Remark::Success(text)) => format!("✓ {}", text.english()),
+            Some(Remark::Warning(text)) => text.english().to_owned(),
+            None => "-".to_owned(),
+        };
+        writeln!(table, "{level}: {sentence}").unwrap();
     }
     expect_test::expect![[r#"
         v1: B must wait, but not for ever: A is only slow, and can still go on.
         v2: B must wait: A's key has not expired yet.
         v2: Not the goal yet, but already a failure: 1 item was oversold.
-        v3: Not the goal yet, but already a failure: B's sale was lost.
+        v3: Not the goal yet, but already a failure: 1 item was oversold.
         v4: Not the goal yet, but already a failure: A and B both held the lock.
         v5: B must wait: however slow A is, its watchdog renews the lease.
-        fencing: Not the goal yet, but already a failure: A and B both held the lock.
+        fencing: ✓ The token saved the stock: the database rejected A's late write.
+        fencing: ✓ The token worked: the database has seen a higher one, and turned A away.
+        fencing: ✓ The token worked: the database has seen a higher one, and turned A away.
         double-charge: -
         double-charge: -
         double-charge: -
@@ -153,7 +165,7 @@ fn only_moves_that_can_act_are_offered() {
         ("v5", "s0p0c0", "ws1"),
         ("failover", "s0", "ws0p0c0s1f0"),
         ("failover", "s0f0", "ws0p0c0s1"),
-        ("redlock", "s0b0j1", "ws0p0c0s1b2j2"),
+        ("redlock", "s0b0j1", "ws0p0c0s1b2j2b3j3b4j4"),
     ] {
         let offered: String = offered(&play(level, moves)).iter().map(Move::to_string).collect();
         assert_eq!(offered, expected, "{level} after {moves}");

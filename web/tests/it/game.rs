@@ -76,3 +76,10 @@ fn a_link_with_impossible_moves_says_so_and_starts_the_level() {
         assert!(state.error.is_some() && state.route().unwrap() == "game/v1", "{moves}");
     }
 }
+
+#[test]
+fn the_plain_texts_of_a_repair_have_no_markdown() {
+    for text in LEVELS.iter().flat_map(|level| level.repairs).flat_map(|repair| [repair.label, repair.note]) {
+        assert!(Language::ALL.iter().all(|language| !text.in_language(*language).contains(['`', '*'])), "{text:?}");
+    }
+}

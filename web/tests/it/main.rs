@@ -23,6 +23,7 @@ mod replay_code;
 mod review;
 mod run;
 mod search;
+mod shop;
 mod showcase;
 mod slides;
 mod story;

@@ -64,7 +64,7 @@ fn a_level_obeys_the_keyboard_and_keeps_its_focus() -> anyhow::Result<()> {
         page.element(".watchdog").await?;
         press(page, &["s0", "s0", "w", "w", "w", "s1"]).await?;
         assert!(page.text_of(".remark").await?.contains("its watchdog renews"));
-        assert!(page.text_of(".box [aria-current]").await?.contains("stock = n - 1"));
+        assert!(page.text_of(".box [aria-current]").await?.contains("write_stock(n - 1)"));
         press(page, &["p0", "w", "w", "w", "s1", "s1", "s1", "r0", "s0"]).await?;
         page.element(".level-result:focus").await?;
         page.ensure_clean_console().await
@@ -89,6 +89,29 @@ fn a_level_fits_every_screen_and_can_be_presented() -> anyhow::Result<()> {
             page.save_screenshot(&format!("level-{}", appearance.name())).await?;
             page.execute("sessionStorage.clear()", vec![]).await?;
         }
+        page.ensure_clean_console().await
+    })
+}
+
+#[test]
+fn the_levels_and_the_first_timeline_continue_the_story() -> anyhow::Result<()> {
+    const PAUSE: [&str; 11] = ["s0", "s0", "p0", "w", "w", "w", "s1", "s1", "s1", "r0", "s0"];
+    visit(Appearance::default(), async |page| {
+        page.goto(page.current_url().await?.join("story.html")?.to_string()).await?;
+        assert!(page.text_of("#fencing").await?.contains("The level has one Redis and no failover."));
+        page.click("#redlock a[href$='#game/redlock']").await?;
+        let board = page.text_of(".board").await?;
+        assert!(board.contains("SET lock my_id NX EX 10") && board.contains("node-5"), "{board}");
+        press(page, &PAUSE).await?;
+        assert!(page.text_of(".level-result").await?.contains("Five keys expire"));
+
+        page.click(".next-level").await?;
+        page.element(".to-article[href$='#fencing']").await?;
+        press(page, &PAUSE).await?;
+        assert!(page.text_of(".remark.is-success").await?.contains("The token saved the stock"));
+
+        page.click(".views a[href='#timeline']").await?;
+        assert!(page.text_of(".verdict").await?.contains("oversold"));
         page.ensure_clean_console().await
     })
 }

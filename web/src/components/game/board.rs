@@ -4,9 +4,9 @@ use std::rc::Rc;
 
 use locklab_core::history::Machine;
 use locklab_core::i18n::{Language, Localize, Text};
-use locklab_core::teach::game::{ListedLine, Move, Play, Verb, Watchdog};
+use locklab_core::teach::game::{ListedLine, Listing, Move, Play, Verb, Watchdog};
 use locklab_core::view::svg::tone_class;
-use locklab_core::view::{self, BarKind, Card, CardRow, Diagram, Element, Scene, Tone};
+use locklab_core::view::{self, BarKind, Card, CardRow, Diagram, Element, PlaybackStep, Scene, Tone};
 use locklab_core::{ClientId, tr};
 use yew::{Callback, Html, Properties, classes, component, hook, html, use_effect_with, use_memo, use_mut_ref};
 
@@ -32,6 +32,8 @@ pub struct BoardProperties {
 struct Position {
     scene: Scene,
     cards: [Vec<Card>; 3],
+    /// The code of each client.
+    listings: Vec<Listing>,
     /// Each move, and whether it can act.
     moves: Vec<(Move, bool)>,
 }
@@ -45,6 +47,7 @@ impl Position {
         Position {
             cards: Diagram { header: &finished.header, scene, snapshot, step: None, focus: &[], max_records }.tiers(),
             scene: view::scene(&play.history(), Vec::new()),
+            listings: (0..snapshot.clients.len() as u16).map(|client| play.listing(ClientId(client))).collect(),
             moves: play.controls().into_iter().map(|next| (next, play.allows(next))).collect(),
         }
     }
@@ -112,7 +115,7 @@ fn machine(card: &Card, position: &Position, properties: &BoardProperties) -> Ht
             role="group" aria-label={name.clone()}>
             <div class="box-state"><b>{ name }</b>{ for card.rows.iter().map(|row| state(row, language)) }</div>
             if let Some(client) = client {
-                { code(&properties.play, client, &position.scene, language) }
+                { code(&properties.play, client, position, language) }
             }
             <div class="moves">{ buttons(Some(card.machine), position, properties) }</div>
         </div>
@@ -134,13 +137,13 @@ fn state(row: &CardRow, language: Language) -> Html {
     }
 }
 
-fn code(play: &Play, client: ClientId, scene: &Scene, language: Language) -> Html {
-    let listing = play.listing(client);
+fn code(play: &Play, client: ClientId, position: &Position, language: Language) -> Html {
+    let (listing, scene) = (&position.listings[usize::from(client.0)], &position.scene);
     let is_frozen = play.snapshot().paused_since(client).is_some();
     html! {
         <>
             <ol>{ for listing.lines.iter().map(|each| line(each, scene, language)) }</ol>
-            { listing.watchdog.map(|timer| watchdog(&timer, is_frozen, scene, language)) }
+            { listing.watchdog.as_ref().map(|timer| watchdog(timer, is_frozen, scene, language)) }
         </>
     }
 }
@@ -158,26 +161,28 @@ fn watchdog(timer: &Watchdog, is_frozen: bool, scene: &Scene, language: Language
 
 fn line(line: &ListedLine, scene: &Scene, language: Language) -> Html {
     // The scene folds repetitions, which have the same reply as the exchange before them.
-    let reply = line.sent.iter().rev().find_map(|&event| {
-        let exchange = match scene.owners[event] {
-            Element::Exchange(index) => &scene.exchanges[index as usize],
-            Element::Mark(index) => return Some(&scene.marks[index as usize].label),
-            _ => return None,
-        };
-        Some(match (exchange.fan, &exchange.reply) {
-            (Some(fan), _) => &scene.fans[fan as usize].count,
-            (None, Some(reply)) if exchange.is_command() => reply,
-            (None, _) => &exchange.label,
-        })
-    });
+    let reply = line.sent.iter().rev().find_map(|&event| reply(scene.owners[event], scene));
     html! {
         <li aria-current={line.is_next.then_some("step")}>
-            <code>{ &line.code }</code>
+            <code>{ line.code }</code>
             if let Some(reply) = reply {
                 <span>{ format!("→ {}", reply.in_language(language)) }</span>
             }
         </li>
     }
+}
+
+fn reply(request: Element, scene: &Scene) -> Option<&Text> {
+    let exchange = match request {
+        Element::Exchange(index) => &scene.exchanges[index as usize],
+        Element::Mark(index) => return Some(&scene.marks[index as usize].label),
+        _ => return None,
+    };
+    Some(match (exchange.fan, &exchange.reply) {
+        (Some(fan), _) => &scene.fans[fan as usize].count,
+        (None, Some(reply)) if exchange.is_command() => reply,
+        (None, _) => &exchange.label,
+    })
 }
 
 fn buttons(machine: Option<Machine>, position: &Position, properties: &BoardProperties) -> Html {
@@ -198,13 +203,27 @@ fn news(play: &Play, position: &Position) -> Vec<Text> {
     }
     let steps = view::steps(&position.scene).into_iter();
     let steps = steps.filter(|step| step.at.event as usize + 1 < position.scene.times.len());
-    let is_work =
-        |element| matches!(element, Element::Bar(bar) if position.scene.bars[bar as usize].kind == BarKind::Work);
-    let steps = steps.filter(|step| !step.element.is_some_and(is_work));
-    let mut news: Vec<Text> =
-        steps.map(|step| tr!("{time}: {event}", time = step.at.time, event = step.description)).collect();
+    let sentence =
+        |step: PlaybackStep| Some(tr!("{time}: {event}", time = step.at.time, event = describe(&step, position)?));
+    let mut news: Vec<Text> = steps.filter_map(sentence).collect();
     if !play.is_won() && position.moves.iter().all(|(_, can_act)| !can_act) {
         news.push(tr!("The run is over, and the goal was not reached. Undo a move, or start again."));
     }
     news.split_off(news.len().saturating_sub(NEWS))
+}
+
+/// Describes a command by its line on the board. Work, repetitions and commands without a line are no news.
+fn describe(step: &PlaybackStep, Position { scene, listings, .. }: &Position) -> Option<Text> {
+    match step.element {
+        Some(Element::Bar(bar)) if scene.bars[bar as usize].kind == BarKind::Work => None,
+        Some(Element::Fold(_)) => None,
+        Some(request @ Element::Exchange(index)) if scene.exchanges[index as usize].is_command() => {
+            let renewals = listings.iter().flat_map(|listing| &listing.watchdog).map(|timer| &timer.line);
+            let mut lines = listings.iter().flat_map(|listing| &listing.lines).chain(renewals);
+            let code = lines.find(|line| line.sent.iter().any(|&event| scene.owners[event] == request))?.code;
+            let client = scene.lanes[usize::from(scene.exchanges[index as usize].client.0)].name.clone();
+            Some(tr!("{client}: {code} → {reply}", client, code, reply = reply(request, scene)?.clone()))
+        }
+        _ => Some(step.description.clone()),
+    }
 }

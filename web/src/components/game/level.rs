@@ -2,7 +2,8 @@
 
 use std::rc::Rc;
 
-use locklab_core::teach::game::{Play, RepairResult};
+use locklab_core::i18n::Language;
+use locklab_core::teach::game::{Play, Remark, RepairResult};
 use yew::{Callback, Html, classes, html};
 
 use super::board::{Board, RESULT_ID};
@@ -58,7 +59,7 @@ pub fn level(state: &State, play: &Rc<Play>, dispatch: &Callback<Action>) -> Htm
                     <p>{ messages.unbreakable_incorrect }</p>
                 }
                 if let Some(remark) = play.remark().filter(|_| !game.is_finished()) {
-                    <p class="remark">{ remark.in_language(language).to_owned() }</p>
+                    { remark_line(&remark, language) }
                 }
                 if let Some(hint) = level.hints.iter().take(game.hints_shown).next_back().filter(|_| !game.is_finished()) {
                     <p class="hint-text">{ text(hint.in_language(language)) }</p>
@@ -67,6 +68,14 @@ pub fn level(state: &State, play: &Rc<Play>, dispatch: &Callback<Action>) -> Htm
             <Pictures {language} theme={state.theme} play={play.clone()} repair={game.repair.clone()} />
         </main>
     }
+}
+
+fn remark_line(remark: &Remark, language: Language) -> Html {
+    let (class, sentence) = match remark {
+        Remark::Success(sentence) => ("remark is-success", sentence),
+        Remark::Warning(sentence) => ("remark", sentence),
+    };
+    html! { <p {class}>{ sentence.in_language(language).to_owned() }</p> }
 }
 
 fn result(state: &State, play: &Play, dispatch: &Callback<Action>) -> Html {

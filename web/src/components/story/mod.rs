@@ -120,6 +120,9 @@ fn part(chapter: &Chapter, deck: &Deck, all: &[Deck], language: Language) -> Htm
             if let Some(level) = Level::find(&chapter.stem) {
                 <p class="onward">
                     <a href={page_url(&format!("game/{}", level.name), language)}>{ messages(language).to_level }</a>
+                    if let Some(difference) = level.difference_from_story() {
+                        <span class="muted">{ difference.in_language(language) }</span>
+                    }
                 </p>
             }
         </section>

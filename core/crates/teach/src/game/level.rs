@@ -6,11 +6,12 @@ use locklab_scenario::{Scenario, set};
 
 use super::{LEVELS, Move, Repair, Verb};
 
+/// The story's shop. The learner's moves replace its start times and the lengths of its work.
 const SHOP: &str = r#"title = "Shop"
 
 [lock]
 kind  = "token-lua"
-ttl   = "6s"
+ttl   = "10s"
 retry = "1s"
 
 [resource]
@@ -19,11 +20,12 @@ initial = 1
 
 [[client]]
 name  = "A"
-steps = ["lock", "1s", "read", "2s", "write", "1s", "unlock"]
+steps = ["lock", "1s", "read", "3s", "write", "1s", "unlock"]
 
 [[client]]
-name  = "B"
-steps = ["lock", "1s", "read", "2s", "write", "1s", "unlock"]
+name   = "B"
+starts = "2s"
+steps  = ["lock", "1s", "read", "3s", "write", "1s", "unlock"]
 "#;
 
 /// A level of the game. Its texts are Markdown.
@@ -45,6 +47,9 @@ pub struct Level {
     pub conclusion: Message,
     /// The changes to try after a win.
     pub repairs: &'static [Repair],
+    pub(super) difference: Option<Message>,
+    /// What each step of a client executes, as the story's listings write it. The tests compare it with the run.
+    pub(super) code: &'static [&'static str],
     /// The changes to the shop, as for `--set`.
     pub(super) settings: &'static [&'static str],
     pub(super) client_moves: &'static [Verb],
@@ -62,6 +67,11 @@ impl Level {
     /// Returns moves that win, or `None` if there are none. The tests check that with a search.
     pub fn solution(&self) -> Option<Vec<Move>> {
         self.solution.and_then(Move::parse_all)
+    }
+
+    /// Says what is different here, if the attack that the story has just shown cannot be repeated move for move.
+    pub fn difference_from_story(&self) -> Option<Message> {
+        self.difference
     }
 
     /// Returns the scenario before any move.

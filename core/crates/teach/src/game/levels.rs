@@ -9,6 +9,16 @@ const BLOCK_FOREVER: Message = msg!("Make a client wait for a lock that will nev
 const SELL_TWICE: Message = msg!("Make both clients sell the last item.");
 const OUTLAST_LEASE: Message =
     msg!("Step **A** twice, and let its lease expire. Step **B** past its write, then step **A**.");
+const FREEZE_PAST_LEASE: Message = msg!(
+    "Step **A** twice, freeze it, and let its lease expire. Step **B** past its write, then unfreeze and step **A**."
+);
+
+const SETNX: &str = "SETNX lock my_id";
+const SET: &str = "SET lock my_id NX EX 10";
+const READ: &str = "n = read_stock()";
+const WRITE: &str = "if n > 0: write_stock(n - 1)";
+const DEL: &str = "DEL lock";
+const UNLOCK: &str = "unlock()";
 
 const BASIC_MOVES: &[Verb] = &[Verb::Step, Verb::Crash];
 /// Until there is a watchdog, freezing a client would be the same as not stepping it.
@@ -27,9 +37,9 @@ const USE_WATCHDOG: Repair = Repair::new(
     &["lock.kind=watchdog"],
 );
 const USE_REDLOCK: Repair = Repair::new(
-    msg!("Lock three servers (Redlock)"),
-    msg!("A lease on three servers still expires."),
-    &["lock.kind=redlock", "servers.redis=independent", "servers.nodes=3"],
+    msg!("Lock five nodes (Redlock)"),
+    msg!("A lease on five nodes still expires."),
+    &["lock.kind=redlock", "servers.redis=independent"],
 );
 const USE_FENCING: Repair = Repair::new(
     msg!("Check a fencing token at the data"),
@@ -66,6 +76,8 @@ pub static LEVELS: [Level; 9] = [
             ),
             ADD_REPLICA,
         ],
+        difference: None,
+        code: &[SETNX, READ, WRITE, DEL],
         settings: &["lock.kind=setnx-del"],
         client_moves: BASIC_MOVES,
         server_moves: &[],
@@ -74,7 +86,7 @@ pub static LEVELS: [Level; 9] = [
     Level {
         name: "v2",
         title: msg!("v2: SETNX, then EXPIRE"),
-        description: msg!("`EXPIRE` gives the key a time to live (TTL): Redis deletes it after 6 s."),
+        description: msg!("`EXPIRE` gives the key a time to live (TTL): Redis deletes it after 10 s."),
         task: BLOCK_FOREVER,
         goal: Property::NoDeadlock,
         hints: [
@@ -91,6 +103,8 @@ pub static LEVELS: [Level; 9] = [
                 &["lock.kind=set-nx-ex"],
             ),
         ],
+        difference: None,
+        code: &[SETNX, "EXPIRE lock 10", READ, WRITE, DEL],
         settings: &["lock.kind=setnx-expire"],
         client_moves: BASIC_MOVES,
         server_moves: &[],
@@ -99,7 +113,7 @@ pub static LEVELS: [Level; 9] = [
     Level {
         name: "v3",
         title: msg!("v3: SET NX EX"),
-        description: msg!("One command creates the key with its TTL of 6 s. A lock that expires is a *lease*."),
+        description: msg!("One command creates the key with its TTL of 10 s. A lock that expires is a *lease*."),
         task: msg!("Make one client delete the other's lock."),
         goal: Property::NoForeignRelease,
         hints: [
@@ -115,20 +129,24 @@ pub static LEVELS: [Level; 9] = [
             ),
             ADD_REPLICA,
         ],
-        settings: &["lock.kind=set-nx-ex", "initial=10"],
+        difference: Some(msg!("The level has no server C and no slow network: you hold A back before its DEL.")),
+        code: &[SET, READ, WRITE, DEL],
+        settings: &["lock.kind=set-nx-ex"],
         client_moves: BASIC_MOVES,
         server_moves: &[],
-        solution: Some("s0s0s0wws1s0"),
+        solution: Some("s0s0s0wwws1s0"),
     },
     Level {
         name: "v4",
         title: msg!("v4: a Lua release"),
-        description: msg!("The script `@release` deletes the key only for its owner."),
+        description: msg!("One Lua script deletes the key only for its owner."),
         task: SELL_TWICE,
         goal: Property::NoOversell,
         hints: [msg!("What happens if a sale takes longer than the lease?"), OUTLAST_LEASE],
         conclusion: msg!("The script protects the key. It does not stop the lease from expiring during a sale."),
         repairs: &[USE_REDLOCK, USE_WATCHDOG, ADD_REPLICA],
+        difference: None,
+        code: &[SET, READ, WRITE, "EVAL if GET lock == my_id: DEL lock"],
         settings: &[],
         client_moves: BASIC_MOVES,
         server_moves: &[],
@@ -142,14 +160,11 @@ pub static LEVELS: [Level; 9] = [
         ),
         task: SELL_TWICE,
         goal: Property::NoOversell,
-        hints: [
-            msg!("Where does the watchdog run?"),
-            msg!(
-                "Step **A** twice, freeze it, and let its lease expire. Step **B** past its write, then unfreeze and step **A**."
-            ),
-        ],
+        hints: [msg!("Where does the watchdog run?"), FREEZE_PAST_LEASE],
         conclusion: msg!("A frozen process has a frozen watchdog. No lease can prevent a late write."),
         repairs: &[USE_REDLOCK, ADD_REPLICA, USE_FENCING],
+        difference: None,
+        code: &[SET, READ, WRITE, UNLOCK],
         settings: &["lock.kind=watchdog"],
         client_moves: WITH_FREEZE,
         server_moves: &[],
@@ -159,7 +174,7 @@ pub static LEVELS: [Level; 9] = [
         name: "failover",
         title: msg!("A master and its replica"),
         description: msg!(
-            "The replica gets each change 3 s late, and takes over if the master fails. The TTL is longer than this level."
+            "The replica gets each change 3 s late, and takes over if the master fails. Can you win before a lease expires?"
         ),
         task: SELL_TWICE,
         goal: Property::NoOversell,
@@ -167,19 +182,27 @@ pub static LEVELS: [Level; 9] = [
             msg!("Compare the two servers just after a client has taken the lock."),
             msg!("Step **A** twice, and fail over. Step **B** past its write, then step **A**."),
         ],
-        conclusion: msg!("The master answers before it replicates, so a failover can lose a lock."),
+        conclusion: msg!(
+            "A lease can still expire. And the master answers before it replicates, so a failover can lose it early."
+        ),
         repairs: &[
-            Repair::new(msg!("Use a longer TTL"), msg!("A TTL does not help a key that is lost."), &["ttl=10m"]),
+            Repair::new(
+                msg!("Use a longer TTL"),
+                msg!("That allows for slower work, but does not help a key that is lost."),
+                &["ttl=10m"],
+            ),
             Repair::new(
                 msg!("Wait for one of two replicas (WAIT)"),
                 msg!(
-                    "This only lowers the risk: the other replica may take over, or `WAIT` may go to a new master that never had the key."
+                    "This only lowers the risk: the other replica may take over, or WAIT may go to a new master that never had the key."
                 ),
                 &["lock.kind=wait-replicas", "lock.wait_timeout=5s", "servers.replicas=2"],
             ),
             CHECK_VERSION,
         ],
-        settings: &["ttl=2m", "servers.redis=replicated", "servers.lag=3s"],
+        difference: None,
+        code: &[SET, READ, WRITE, UNLOCK],
+        settings: &["servers.redis=replicated", "servers.lag=3s"],
         client_moves: WITH_FREEZE,
         server_moves: &[Verb::FailOver],
         solution: Some("s0s0f0s1s1s1s0"),
@@ -187,29 +210,28 @@ pub static LEVELS: [Level; 9] = [
     Level {
         name: "redlock",
         title: msg!("Redlock"),
-        description: msg!(
-            "A client needs its key on two of three independent servers. The TTL is longer than this level."
-        ),
+        description: msg!("A client needs its key on three of five independent nodes. Each keeps it for 10 s."),
         task: SELL_TWICE,
         goal: Property::NoOversell,
-        hints: [
-            msg!("How many servers must forget a key before another client gets a majority?"),
-            msg!("Step **A** twice, and restart two servers. Step **B** past its write, then step **A**."),
-        ],
-        conclusion: msg!("A majority helps only while each server keeps the key for the whole TTL."),
+        hints: [msg!("Do five keys last longer than one? And how many nodes must forget theirs?"), FREEZE_PAST_LEASE],
+        conclusion: msg!(
+            "Five keys expire just as one does. Restarts or clock jumps on three nodes end the lease even sooner."
+        ),
         repairs: &[
             Repair::new(
                 msg!("Save every write to disk"),
-                msg!("The key now survives a restart, but not a clock jump."),
+                msg!("The key now survives a restart, but it still expires."),
                 &["servers.persistence=always"],
             ),
             RETRY_FASTER,
             CHECK_VERSION,
         ],
-        settings: &["lock.kind=redlock", "ttl=2m", "servers.redis=independent", "servers.nodes=3"],
+        difference: None,
+        code: &["SET lock my_id NX EX 10  # ×5", READ, WRITE, UNLOCK],
+        settings: &["lock.kind=redlock", "servers.redis=independent"],
         client_moves: WITH_FREEZE,
         server_moves: &[Verb::Restart, Verb::JumpClock],
-        solution: Some("s0s0b0b1s1s1s1s0"),
+        solution: Some("s0s0p0wwws1s1s1r0s0"),
     },
     Level {
         name: "fencing",
@@ -224,6 +246,13 @@ pub static LEVELS: [Level; 9] = [
             "Once the newer holder has read the stock, the older one cannot write it. No pause or crash of a client changes that."
         ),
         repairs: &[],
+        difference: Some(msg!("The level has one Redis and no failover. Are pauses and crashes enough?")),
+        code: &[
+            "t = lock()",
+            "UPDATE items SET fence = t\n    WHERE fence <= t\nn = read_stock()",
+            "if n > 0: UPDATE items\n    SET stock = n - 1\n    WHERE fence <= t",
+            UNLOCK,
+        ],
         settings: &["lock.kind=fenced"],
         client_moves: WITH_FREEZE,
         server_moves: &[],
@@ -251,6 +280,8 @@ pub static LEVELS: [Level; 9] = [
             ),
             USE_WATCHDOG,
         ],
+        difference: Some(msg!("In the level, no reply is lost. Instead, the same order reaches both A and B.")),
+        code: &["lock()", "if paid: unlock(); return", "charge(card)", "paid = 1", UNLOCK],
         settings: &[
             "resource.kind=job",
             "resource.initial=",
@@ -263,6 +294,6 @@ pub static LEVELS: [Level; 9] = [
         ],
         client_moves: WITH_FREEZE,
         server_moves: &[],
-        solution: Some("s0s0s0c0wws1s1s1"),
+        solution: Some("s0s0s0c0wwws1s1s1"),
     },
 ];

@@ -1,13 +1,14 @@
 //! The code in a client's box.
 
-use locklab_explain::names;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
-use locklab_history::{Access, Event, EventKind, History, ResourceKind, Section};
+use locklab_history::{Event, EventKind, History, Section};
 
 use super::Play;
 use super::line::{Execution, Line, Stage, executions};
 use super::schedule::simulate;
+
+const RENEWAL: &str = "if GET lock == my_id: EXPIRE lock 10";
 
 /// A client's code, and how far it has come.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,8 +31,8 @@ pub struct Watchdog {
 /// A line of a client's code.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListedLine {
-    /// A command as the client sends it, or pseudocode.
-    pub code: String,
+    /// The code, in the style of the story. A long statement has line breaks.
+    pub code: &'static str,
     /// The indices in [`Play::history`] of the events that have sent it.
     pub sent: Vec<usize>,
     /// Whether the client executes this line next.
@@ -43,14 +44,16 @@ impl Play {
     pub fn listing(&self, client: ClientId) -> Listing {
         let mut alone = self.level.scenario();
         alone.clients = vec![alone.clients.remove(client.0.into())];
+        alone.clients[0].starts = Time::START;
         let history = simulate(&alone);
         let next = self.next_line(client, &executions(&history));
-        let list = |own: &Execution| ListedLine {
-            code: code(own, &history, alone.resources[0].kind),
+        let list = |(own, code): (&Execution, &&'static str)| ListedLine {
+            code,
             sent: self.schedule.past(client).filter(|past| past.line == own.line).map(|past| past.event).collect(),
             is_next: next == Some(own.line),
         };
-        Listing { lines: executions(&history).iter().map(list).collect(), watchdog: self.watchdog(client, &history) }
+        let lines = executions(&history).iter().zip(self.level.code).map(list).collect();
+        Listing { lines, watchdog: self.watchdog(client, &history) }
     }
 
     fn next_line(&self, client: ClientId, alone: &[Execution]) -> Option<Line> {
@@ -69,7 +72,7 @@ impl Play {
         let first = alone.events.iter().find(|event| renewer(event).is_some())?;
         let events = self.schedule.events();
         let sent = (0..events.len()).filter(|index| renewer(&events[*index]) == Some(client)).collect();
-        let line = ListedLine { code: command(first, alone)?, sent, is_next: false };
+        let line = ListedLine { code: RENEWAL, sent, is_next: false };
         Some(Watchdog { every: first.at.since(Time::START), line })
     }
 }
@@ -78,23 +81,4 @@ impl Play {
 fn renewer(event: &Event) -> Option<ClientId> {
     let EventKind::Sent { client, location, .. } = event.kind else { return None };
     (location?.section == Section::Renew).then_some(client)
-}
-
-fn command(event: &Event, history: &History) -> Option<String> {
-    let EventKind::Sent { command, location, .. } = &event.kind else { return None };
-    Some(names::command(&history.header, command, *location))
-}
-
-fn code(execution: &Execution, history: &History, data: ResourceKind) -> String {
-    if let Some(command) = command(&history.events[execution.event], history) {
-        return command;
-    }
-    let code = match (execution.line, data) {
-        (Line::Request(Access::Call), _) => "charge(card)",
-        (Line::Request(Access::Read), ResourceKind::Job) => "if paid: unlock, return",
-        (_, ResourceKind::Job) => "paid = 1",
-        (Line::Request(Access::Read), _) => "n = stock",
-        _ => "if n > 0: stock = n - 1",
-    };
-    code.to_owned()
 }

@@ -16,6 +16,7 @@ pub use moves::{Move, Verb};
 mod play;
 pub use play::Play;
 mod remark;
+pub use remark::Remark;
 mod repair;
 pub use repair::{Repair, RepairResult, RepairedRun};
 mod schedule;

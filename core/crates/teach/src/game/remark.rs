@@ -3,20 +3,53 @@
 use locklab_checker::{Harm, Property, check};
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
+use locklab_history::{Access, EventKind, Guard, Outcome};
 use locklab_i18n::{Text, tr};
 
+use super::schedule::simulate;
 use super::{Move, Play, Verb};
 
 /// The failures of a lock that a learner can see on the board, worst first.
 const LOCK_FAILURES: [Property; 2] = [Property::NoForeignRelease, Property::MutualExclusion];
 
+/// A sentence about a position.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Remark {
+    /// The design has turned an attack away.
+    Success(Text),
+    /// Something other than the goal has gone wrong, or a client must wait.
+    Warning(Text),
+}
+
 impl Play {
     /// Says what the moves have done other than reach the goal, or else why the last step got nowhere.
-    pub fn remark(&self) -> Option<Text> {
+    pub fn remark(&self) -> Option<Remark> {
         if self.is_won() {
             return None;
         }
-        self.other_harm().or_else(|| self.refusal())
+        match self.rejected_token() {
+            Some(sentence) => Some(Remark::Success(sentence)),
+            None => self.other_harm().or_else(|| self.refusal()).map(Remark::Warning),
+        }
+    }
+
+    /// A token has saved the stock only if the same moves reach the goal when nothing checks it.
+    fn rejected_token(&self) -> Option<Text> {
+        let history = self.history();
+        let rejected = history.events.iter().find_map(|event| match &event.kind {
+            EventKind::Effect(effect) if matches!(effect.outcome, Outcome::Rejected { .. }) => Some(effect),
+            _ => None,
+        });
+        let rejected = rejected.filter(|effect| effect.token.is_some())?;
+        let mut unguarded = self.scenario();
+        unguarded.resources[0].guard = Some(Guard::None);
+        let was_needed = check(&simulate(&unguarded)).verdict(self.level.goal).is_violated();
+        let name = history.header.client_name(rejected.client);
+        Some(if was_needed && rejected.access == Access::Write {
+            tr!("The token saved the stock: the database rejected {name}'s late write.", name)
+        } else {
+            tr!("The token worked: the database has seen a higher one, and turned {name} away.", name)
+        })
     }
 
     fn other_harm(&self) -> Option<Text> {

@@ -20,7 +20,7 @@ use super::{Level, Move, Play, Verb};
 pub struct Repair {
     /// The change in a few words.
     pub label: Message,
-    /// What it does and does not do, whatever the attack.
+    /// What it does and does not do, whatever the attack. Plain text.
     pub note: Message,
     /// The changes to the scenario, as for `--set`.
     settings: &'static [&'static str],

@@ -8,7 +8,7 @@
 //! | is acquiring | a pause, from the moment at which its next command is due | ends the pause |
 //! | has the lock | endless work, during which its watchdog runs | sets the length of the work |
 //!
-//! For example, two steps, two waits and another step give `["lock", "1s", "read", "5s", "write", ...]`, and no fault.
+//! For example, two steps, two waits and another step give `["lock", "1s", "read", "7s", "write", ...]`, and no fault.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -182,9 +182,9 @@ impl Schedule {
         }
     }
 
-    /// Lets two beats pass, or stops just after an expiry, so that the learner can react to it.
+    /// Lets three beats pass, or stops just after an expiry, so that the learner can react to it.
     fn wait(&mut self) {
-        let until = next_beat(self.now) + BEAT;
+        let until = next_beat(self.now) + BEAT + BEAT;
         let mut ahead = self.clone();
         ahead.pass_time(until + TICK, None);
         let mut future = ahead.events()[self.events().len()..].iter();
