@@ -55,7 +55,7 @@ fn slide(state: &State, dispatch: &Callback<Action>) -> Html {
     let length = state.presentation.as_ref().map_or(0, |shown| shown.slide().text.in_language(state.language).len());
     html! {
         <main class={classes!("projected", (length > MAX_SHORT_BYTES).then_some("has-long-text"))}>
-            <h1>
+            <h1 class={state.is_on_title_slide().then_some("story-title")}>
                 { state.picture_title() }
                 if state.presentation.as_ref().is_none_or(|shown| shown.listing().is_none()) {
                     { " · " }<span class="mono">{ &state.loaded.lock }</span>

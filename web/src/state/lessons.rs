@@ -10,7 +10,7 @@ use locklab_core::api::Error;
 use locklab_core::teach::game::LEVELS;
 use serde::{Deserialize, Serialize};
 
-use super::{COURSE, Chapter, Deck, NotLoaded, Runner, STORY, SlideCode, State, View};
+use super::{COURSE, Chapter, Deck, NotLoaded, Runner, STORY, SlideCode, SlideKind, State, View, story};
 
 /// The open lesson, and how it is shown.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -56,6 +56,19 @@ impl State {
     /// Returns whether the slides of a lesson, or a level, are shown.
     pub fn is_in_lesson(&self) -> bool {
         self.open_stem().is_some() && self.lessons.notes.is_none()
+    }
+
+    /// Returns whether the story's title slide is shown.
+    pub fn is_on_title_slide(&self) -> bool {
+        self.presentation.as_ref().is_some_and(|shown| shown.slide().kind == SlideKind::Title)
+    }
+
+    /// Returns the title of the open lesson or, on its title slide, of the whole story.
+    pub fn lesson_title(&self) -> Option<String> {
+        if self.is_on_title_slide() {
+            return Some(story(self.language).title);
+        }
+        Some(self.lessons.chapter.as_ref()?.lesson(self.language).title.clone())
     }
 
     /// Returns the route of the following or the preceding part, lesson or level.
@@ -156,11 +169,15 @@ impl State {
             Err(error) => return State { error: Some(error), ..self },
         };
         let runner = if chapter.is_own() { &mut self.runner } else { &mut Runner::default() };
-        let deck = match Deck::of_lesson(&chapter, runner) {
+        let mut deck = match Deck::of_lesson(&chapter, runner) {
             Ok(deck) => deck,
             Err(NotLoaded::Pending) => return self,
             Err(NotLoaded::Failed(error)) => return State { error: Some(chapter.locate(error)), ..self },
         };
+        deck.share_axes(&chapter);
+        if chapter.stem == STORY[0].stem {
+            deck.add_story_title();
+        }
         let notes = (place == "notes").then_some(Stage::Question);
         let lessons = LessonsState { chapter: Some(chapter), notes, ..self.lessons };
         State { view: View::Lessons, lessons, ..self }

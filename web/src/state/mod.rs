@@ -37,6 +37,7 @@ mod search;
 mod selection;
 mod sent_commands;
 mod showcase;
+mod slide_axis;
 mod slides;
 mod source;
 mod undo;

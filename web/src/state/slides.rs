@@ -12,7 +12,7 @@ use locklab_core::teach::lesson::{Cue, Demo, Lesson, LessonError, Narration, Pic
 use locklab_core::tr;
 use locklab_core::view::{Element, Focus, LaneId, Point, decisive_events, key_moments};
 
-use super::{Chapter, LoadedRun, NotLoaded, RunSource, Runner, ShownRun, Stage};
+use super::{Chapter, LoadedRun, NotLoaded, RunSource, Runner, ShownRun, Stage, story};
 
 /// The slides of one run or one lesson, with the answers to its question.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -60,6 +60,8 @@ pub enum Position {
 /// The role of a slide.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SlideKind {
+    /// The title of the story, and its shop.
+    Title,
     /// Only text.
     Sentence,
     /// The question, with its answers to choose from.
@@ -196,6 +198,13 @@ impl Deck {
         }
         deck.reveal_starting_bars();
         Ok(deck)
+    }
+
+    /// Starts with the story's introduction, above the machines of the first run.
+    pub(super) fn add_story_title(&mut self) {
+        let text = Text::from_fn(|language| story(language).introduction);
+        let title = Slide { kind: SlideKind::Title, text, picture: Picture::Diagram, ..self.slides[0].clone() };
+        self.slides.insert(0, title);
     }
 
     /// Returns the slides of each run.

@@ -147,7 +147,7 @@ impl State {
         let language = self.language;
         let title = match self.view {
             View::Run | View::Embed => Some(self.loaded.scenario.title.in_language(language).to_owned()),
-            View::Lessons => self.lessons.chapter.as_ref().map(|chapter| chapter.lesson(language).title.clone()),
+            View::Lessons => self.lesson_title(),
             View::Game => self.game.level().map(|level| level.title.in_language(language).to_owned()),
             View::Compare | View::Review | View::Design => None,
         };

@@ -1,6 +1,6 @@
-use locklab_web::{Action, LessonAction, STORY, SlideAction, SlideKind, Stage, State, View};
+use locklab_web::{Action, LessonAction, Picture, STORY, SlideAction, SlideKind, Stage, State, View};
 
-use crate::{next_slide, open, render};
+use crate::{next_slide, open, render, text_of};
 
 fn question(mut state: State) -> State {
     while state.presentation.as_ref().unwrap().slide().kind != SlideKind::Question {
@@ -74,4 +74,33 @@ fn teachers_notes_show_the_answers_and_follow_the_lesson() {
     let followed = notes.apply(Action::Lesson(LessonAction::Follow(stem, stage)));
     assert_eq!(followed.route(), Some(format!("lessons/{}/notes", STORY[2].stem)));
     assert_eq!((followed.lessons.notes, followed.presented_stage()), (Some(Stage::Reveal), None));
+}
+
+#[test]
+fn the_slides_of_the_story_begin_with_its_title_and_its_shop_and_wait_for_the_teacher() {
+    let first = open("lessons/no-lock").apply(Action::Project(Picture::Timeline));
+    let text = text_of(&render(first.clone()));
+    assert!(text.contains("Is a Redis lock safe?") && text.contains("one item left"), "{text}");
+    assert_eq!(first.projected_picture(), Some(Picture::Diagram));
+    assert!(!next_slide(&first).is_on_title_slide() && !open("lessons/v1").is_on_title_slide());
+    for state in crate::course::slides(&STORY[0]) {
+        assert!(state.apply(Action::Tick(60_000)) == state);
+    }
+}
+
+#[test]
+fn the_slides_before_and_after_a_change_share_an_axis() {
+    for pair in [
+        ["v1/99", "v2/1"],
+        ["v2/99", "v3/1"],
+        ["v3/99", "v4/1"],
+        ["v4/99", "v5/1"],
+        ["v5/99", "fencing/1"],
+        ["redlock/99", "fencing/1"],
+        ["double-charge/1", "double-charge/99"],
+        ["06-redlock-clocks/1", "06-redlock-clocks/99"],
+    ] {
+        let [before, after] = pair.map(|slide| open(&format!("lessons/{slide}")).linear_end());
+        assert!(before.is_some() && before == after, "{pair:?}: {before:?}, {after:?}");
+    }
 }

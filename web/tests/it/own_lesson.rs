@@ -2,7 +2,7 @@
 
 use locklab_core::api::Error;
 use locklab_core::i18n::Language;
-use locklab_web::{Action, Chapter, ImportAction, Runner, RunnerAction, State};
+use locklab_web::{Action, Chapter, ImportAction, Runner, RunnerAction, SlideKind, State};
 
 use crate::worker::run_job;
 use crate::{HANDOUT, open, render_with_handout, text_of};
@@ -86,7 +86,8 @@ fn every_built_in_lesson_is_a_starting_point_with_the_same_runs() {
         assert!(text.lines().filter(|line| line.starts_with("locklab run")).all(|line| line.contains(".toml")));
         let slides = |state: State| -> Vec<_> {
             let slides = &state.presentation.unwrap_or_else(|| panic!("{:?}", state.error)).deck.slides;
-            slides.iter().map(|slide| (slide.position, slide.loaded.run().unwrap().report.run_verdict)).collect()
+            let of_lesson = slides.iter().filter(|slide| slide.kind != SlideKind::Title);
+            of_lesson.map(|slide| (slide.position, slide.loaded.run().unwrap().report.run_verdict)).collect()
         };
         assert_eq!(slides(import(&text)), slides(open(&format!("lessons/{}", chapter.stem))), "{}", chapter.stem);
     }

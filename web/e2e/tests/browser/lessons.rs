@@ -25,7 +25,7 @@ pub async fn advance_to(page: &Page<'_>, selector: &str) -> anyhow::Result<()> {
 /// Takes the first lesson as a new visitor would, and then skips to the workbench.
 async fn first_visit(page: &Page<'_>) -> anyhow::Result<()> {
     page.open("#lessons/no-lock").await?;
-    assert!(page.text_of(".slide").await?.contains("A sale reads the stock"));
+    assert!(page.text_of(".slide").await?.contains("one item left"));
     for slide in 2..=5 {
         page.click(".continue").await?;
         page.query(By::Css(".slide-number")).with_text(format!("{slide} / 7")).first().await?;
@@ -54,6 +54,7 @@ fn a_lesson_and_a_search_work_in_firefox() -> anyhow::Result<()> {
         first_visit(page).await?;
         ensure_in_viewport(page, &[".timeline svg", ".diagram", ".control.play"], "Firefox").await?;
         page.save_screenshot("firefox").await?;
+        page.select_scenario("expiry/short-pause").await?;
         page.click(".find-failure").await?;
         page.element("a.open-counterexample").await?;
         Ok(())

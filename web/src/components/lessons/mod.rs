@@ -67,7 +67,7 @@ fn lesson(state: &State, chapter: &Arc<Chapter>, dispatch: &Callback<Action>) ->
             </div>
             <div class="card lesson-text">
                 <div class="lesson-title">
-                    <h2>{ &chapter.lesson(language).title }</h2>
+                    <h2>{ state.lesson_title() }</h2>
                     if chapter.is_in_story() {
                         <a class="to-article" href={format!("{}#{}", story_url(language), chapter.stem)}>{ messages.as_article }</a>
                     }
@@ -81,13 +81,15 @@ fn lesson(state: &State, chapter: &Arc<Chapter>, dispatch: &Callback<Action>) ->
                 </div>
                 { narrator(state, dispatch) }
             </div>
-            <section class="card stage" aria-label={messages.timeline}>
-                <Playback state={state.clone()} dispatch={dispatch.clone()} />
-            </section>
+            if !state.is_on_title_slide() {
+                <section class="card stage" aria-label={messages.timeline}>
+                    <Playback state={state.clone()} dispatch={dispatch.clone()} />
+                </section>
+            }
             <div class="card lesson-diagram">
                 <MachineState {language} loaded={state.loaded.clone()} cursor={state.cursor.clone()}
                     focus={state.focus().to_vec()} />
-                { slide_code(state) }
+                if !state.is_on_title_slide() { { slide_code(state) } }
             </div>
         </main>
     }
@@ -108,7 +110,8 @@ fn parts(open: &Chapter, language: Language) -> Html {
 
 /// Renders the link from a part's slides to its level, or back.
 pub fn counterpart_link(state: &State) -> Option<Html> {
-    let (name, messages) = (Level::find(state.open_stem()?)?.name, messages(state.language));
+    let level = Level::find(state.open_stem()?)?;
+    let (name, messages) = (level.name, messages(state.language));
     let came_from_slides = state.lessons.chapter.as_ref().is_some_and(|chapter| chapter.stem == name);
     let (href, label) = match state.view {
         View::Game if came_from_slides => {
@@ -117,5 +120,7 @@ pub fn counterpart_link(state: &State) -> Option<Html> {
         View::Game => (format!("#lessons/{name}"), messages.to_slides),
         _ => (format!("#game/{name}"), messages.to_level),
     };
-    Some(html! { <a class="counterpart" {href}>{ label }</a> })
+    let difference = level.difference_from_story().filter(|_| state.view != View::Game);
+    let title = difference.map(|sentence| sentence.in_language(state.language));
+    Some(html! { <a class="counterpart" {href} {title}>{ label }</a> })
 }
