@@ -89,7 +89,7 @@ fn labels_touch_no_other_label_or_arrow_in_any_scenario() {
 fn the_labels_that_tell_the_story_are_not_omitted() {
     for (name, expected) in [
         ("expiry/gc-pause", &[("SET NX PX → OK", 2), ("paused 15s", 1), ("expired", 1), ("writes 1", 2)][..]),
-        ("release/deletes-next-holder", &[("DEL → 1", 1), ("deleted", 1)]),
+        ("release/deletes-next-holder", &[("DEL → 1", 2), ("deleted", 2)]),
         (
             "redlock/clock-jump-on-one-node",
             &[("SET NX PX 3/5 OK", 2), ("SET NX PX → OK", 0), ("node-3 clock +8.1s", 1)],
@@ -123,13 +123,13 @@ fn the_simple_level_tells_the_fencing_story_in_about_ten_labels() {
         working
         held by A
         gets the lock, token 33
-        reads 0
+        sets fence 33, reads 0
         paused 13s
         lock expires
-        reads 0
+        gets the lock, token 34
+        sets fence 34, reads 0
         working
         held by B
-        gets the lock, token 34
         writes 1 (token 34)
         33 < 34: rejected"#]]
     .assert_eq(&labels.join("\n"));
@@ -144,6 +144,9 @@ fn the_simple_level_says_what_each_client_did() {
         ("database/duplicate-api-call", "calls the third party"),
         ("jobs/fail-open", "gets no lock, but goes on"),
         ("expiry/gc-pause", "reads 0"),
+        ("release/deletes-next-holder", "A deletes B&#39;s key"),
+        ("resource/oversold", "sells"),
+        ("fencing/stale-token-rejected", "fence 34"),
     ] {
         let drawing = svg(&run(name).1, &Options { detail: Detail::Simple, ..Options::default() });
         assert!(drawing.contains(&format!(">{label}<")), "{name}: {label}");

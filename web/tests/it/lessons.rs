@@ -14,13 +14,14 @@ fn the_answer_is_hidden_until_the_prediction() {
     let asked = question(open("lessons/v1"));
     let html = render(asked.clone());
     assert!(html.contains(">crashed<") && !html.contains("is-correct") && !html.contains("deadlock"));
+    assert!(!html.contains("held by A for ever"));
 
     let answered = asked.apply(Action::Slide(SlideAction::Predict(1))).apply(Action::Tick(u32::MAX));
     let html = render(answered.clone());
     assert!(
         html.contains("is-incorrect")
             && html.contains("The answer: Never.")
-            && html.contains("deadlock (B still waiting)")
+            && html.contains("held by A for ever, no TTL")
     );
     assert_eq!(answered.apply(Action::Slide(SlideAction::Predict(0))), answered, "it is too late to change");
 }

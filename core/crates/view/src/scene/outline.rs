@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use locklab_checker::Property;
 use locklab_explain::names;
+use locklab_history::time::Rounded;
 use locklab_history::{
     Access, ClientEvent, EventKind, FaultEvent, LockEvent, Machine, MessageFault, Mode, Outcome, Phase, ResourceKind,
     Token,
@@ -27,7 +28,7 @@ pub struct Outline {
     pub omitted: BTreeSet<Element>,
     /// Plainer labels, such as "lock expires" for "expired".
     pub labels: BTreeMap<Element, Text>,
-    /// The labels of grants where there is little room, such as "token 2".
+    /// The labels of marks where there is little room, such as "token 2".
     pub short_labels: BTreeMap<Element, Text>,
     /// What a command did, such as "renews", in place of its name and its reply.
     pub results: BTreeMap<Element, Text>,
@@ -35,6 +36,8 @@ pub struct Outline {
     pub moved: BTreeMap<Element, LaneId>,
     /// For each moved fault of a message, the lane at the other end of that message.
     pub peers: BTreeMap<Element, LaneId>,
+    /// The first release that deletes another client's key. Its label always stands out.
+    pub(crate) foreign_release: Option<Element>,
     /// What the stores hold over time.
     pub(crate) values: Vec<Strip>,
     /// For each entry into the critical section with a valid lease, the lane of that lease. A grant is drawn as an
@@ -102,6 +105,7 @@ impl Builder<'_> {
         outline.peers.insert(element, peer);
         if !is_reply && let MessageFault::Delayed(by) = fault {
             outline.labels.extend(wording::late_release(exchange, by).map(|label| (element, label)));
+            outline.short_labels.insert(element, tr!("{time} late", time = Rounded(by)));
         }
     }
 
@@ -117,6 +121,7 @@ impl Builder<'_> {
                 // The command's label already says that the key is deleted.
                 if exchange.fan.is_none() && wording::foreign_release(&self.scene, self.header, exchange).is_some() {
                     outline.labels.insert(Element::Mark(index), Text::default());
+                    outline.foreign_release = Some(element);
                 }
                 return;
             }
@@ -172,7 +177,7 @@ impl Builder<'_> {
         }
     }
 
-    /// Returns whether the outline keeps a request. It omits some reads, and commands unless they renew a lease.
+    /// Returns whether the outline keeps a request. It omits some reads, and commands unless they keep a lease.
     fn is_essential(&self, exchange: &Exchange, has_lost_update: bool) -> bool {
         match exchange.target {
             ExchangeTarget::Write(_) | ExchangeTarget::Deduplicated | ExchangeTarget::Transaction => true,
@@ -186,8 +191,19 @@ impl Builder<'_> {
                 };
                 exchange.is_rejected() || !is_register || has_lost_update
             }
-            ExchangeTarget::Service(phase) => phase == Phase::Renew && exchange.changed_key && exchange.fan.is_none(),
+            ExchangeTarget::Service(phase) => {
+                phase == Phase::Renew && exchange.changed_key && exchange.fan.is_none() && self.is_needed(exchange)
+            }
         }
+    }
+
+    /// Returns whether the lease of a renewal goes on beyond its first expiry, or still may.
+    fn is_needed(&self, renewal: &Exchange) -> bool {
+        let begun = &self.scene.bars[..self.scene.bars.partition_point(|bar| bar.from < renewal.sent)];
+        let lease = begun.iter().rfind(|bar| bar.kind == BarKind::Lease && bar.tone == renewal.tone);
+        lease.is_none_or(|lease| {
+            lease.open || lease.expiries.first().is_none_or(|(_, expiry)| *expiry < Some(lease.until.time))
+        })
     }
 
     /// Omits, moves or relabels a mark. `lease` is the valid lease of the mark's client, if it has one.

@@ -120,6 +120,10 @@ impl<'s> Renderer<'s> {
         self.is_future |= in_section && self.emphasis == Emphasis::Past;
         let mut rows = if bar.kind == BarKind::ClockOffset { bounds.label_rows() } else { Vec::new() };
         rows.push(label_row(bar, bounds));
+        if bar.kind == BarKind::Waiting {
+            // The second choice is just below the line.
+            rows.push(bounds.bar_top(bar.row) + bounds.bar_height / 2 + 3);
+        }
         self.label_within(priority, class, label, range, &rows);
         if self.is_simple() {
             // If the label does not fit in the bar, a pill goes beside it, and others use the bar's original label.

@@ -119,6 +119,16 @@ impl<'s> Renderer<'s> {
         self.localize(simplified.unwrap_or(full))
     }
 
+    /// Returns the label of a mark where there is little room. It is empty if there is none.
+    pub(super) fn short_label_of(&self, element: Element) -> &'s str {
+        self.scene
+            .outline
+            .short_labels
+            .get(&element)
+            .filter(|_| self.is_simple())
+            .map_or("", |short| self.localize(short))
+    }
+
     /// Sets the emphasis of the following shapes and labels. Nothing is dimmed in a picture of the whole run.
     pub(super) fn emphasize(&mut self, is_in: impl Fn(&Focus) -> bool, is_over: bool) {
         self.is_mentioned = is_in(&self.mentioned);

@@ -12,6 +12,7 @@ use super::Renderer;
 use super::ambiguity::Anchor;
 use super::geometry::{Line, Rect};
 use super::labels::Priority;
+use super::layout::LaneBounds;
 use super::shapes::{self, ResultShape};
 use crate::{Element, Exchange, ExchangeTarget, Focus, LaneId, Point};
 
@@ -21,8 +22,8 @@ const LOST_MARKER_OFFSET: i64 = 10;
 /// The distance in pixels at which a request stops short of the marker of its result.
 const MARKER_RADIUS: i64 = 6;
 
-/// The number of simultaneous requests that one label names.
-const MAX_STACKED: usize = 3;
+/// The number of simultaneous requests that one label lists. Of more, it names only the last.
+const MAX_STACKED: usize = 5;
 
 impl Renderer<'_> {
     pub(super) fn exchanges(&mut self) {
@@ -216,22 +217,20 @@ impl Renderer<'_> {
         let last = &scene.exchanges[so_far[so_far.len() - 1]];
         let is_at_sender = self.is_labelled_at_sender(indices[0]);
         let Some(bounds) = self.layout.bounds(if is_at_sender { last.client } else { last.server }) else { return };
-        let mut rows = if last.is_command() { bounds.upper_rows() } else { bounds.marker_rows() };
-        if is_at_sender {
-            // The extra row between the servers and the clients is the second choice.
-            rows.splice(1..1, self.layout.requests);
-        } else if last.is_command() {
-            rows.extend(self.layout.bounds(last.client).iter().flat_map(|client| client.upper_rows()));
-        }
+        let rows = self.request_rows(last, bounds);
         let priority =
             all.iter().map(|index| label_priority(&scene.exchanges[*index])).min().unwrap_or(Priority::Normal);
         self.show_from(if is_at_sender { visible_from(last) } else { last.anchor() });
         self.emphasize(|focus| last_in(focus).is_some(), true);
+        let tone = self.lane_class(last.client);
+        let is_finding = !is_at_sender
+            && all.iter().any(|index| scene.outline.foreign_release == Some(Element::Exchange(*index as u32)));
+        let (priority, class) = if is_finding { (Priority::Pill, format!("finding {tone}")) } else { (priority, tone) };
         let first_label = self.labels.len();
         // The place is chosen for the final text, so that the label does not move as the run plays.
         let texts = self.stack_texts(all, |index| self.final_label(index));
         for text in &texts {
-            self.label_at(priority, &self.lane_class(last.client), text, anchor, &rows);
+            self.label_at(priority, &class, text, anchor, &rows);
         }
         self.make_fallbacks(first_label + 1);
         let current = self.stack_texts(so_far, |index| self.current_label(index));
@@ -243,21 +242,33 @@ impl Renderer<'_> {
         }
     }
 
+    /// Returns the rows for the label of a request, beginning with those of the lane `bounds`.
+    fn request_rows(&self, request: &Exchange, bounds: LaneBounds) -> Vec<i64> {
+        if !request.is_command() {
+            return bounds.marker_rows();
+        }
+        let mut rows = bounds.upper_rows();
+        // The extra row between the servers and the clients is the second choice, and the arrow's other end the last.
+        if let Some(row) = self.layout.requests {
+            rows.insert(1, row);
+        }
+        let other_end = if bounds.lane == request.client { request.server } else { request.client };
+        rows.extend(self.layout.bounds(other_end).iter().flat_map(LaneBounds::upper_rows));
+        rows
+    }
+
     /// Returns the alternative labels of a stack, longest first.
     fn stack_texts(&self, indices: &[usize], label: impl Fn(usize) -> String) -> Vec<String> {
         let list = |mut parts: Vec<String>| {
             parts.dedup();
-            if parts.len() > MAX_STACKED {
-                parts.splice(MAX_STACKED - 1..parts.len() - 1, ["…".to_owned()]);
-            }
-            parts.join(", ")
+            (parts.len() <= MAX_STACKED).then(|| parts.join(", "))
         };
         let name = |index: usize| self.localize(&self.scene.exchanges[index].label).to_owned();
         let mut texts = vec![list(indices.iter().copied().map(&label).collect())];
         if let [_, .., last] = *indices {
-            texts.extend([list(indices.iter().copied().map(name).collect()), label(last), name(last)]);
+            texts.extend([list(indices.iter().copied().map(name).collect()), Some(label(last)), Some(name(last))]);
         }
-        texts
+        texts.into_iter().flatten().collect()
     }
 
     /// Returns the label of a request, with its result unless the request or its reply is still in flight.

@@ -172,7 +172,7 @@ impl Renderer<'_> {
         let end = self.axis.end();
         if self.options.axis == AxisMode::Linear {
             // Use the smallest step of 1, 2 or 5 times a power of ten that keeps ticks `spacing` pixels apart.
-            let spacing = if self.is_simple() { 64 } else { 56 };
+            let spacing = if self.is_simple() { (self.layout.width / 8).max(56) } else { 56 };
             let min_step = (end.0 / (self.axis.width().max(spacing) / spacing).cast_unsigned()).max(1);
             let power = 10_u64.pow(min_step.ilog10());
             let step = [1, 2, 5, 10]

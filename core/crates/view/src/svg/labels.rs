@@ -98,9 +98,12 @@ impl Renderer<'_> {
         self.labels.iter_mut().skip(first).for_each(|label| label.is_fallback = true);
     }
 
-    /// Makes `labels[first..]` try the positions to the left of `x` first.
+    /// Makes `labels[first..]` try the positions to the left of `x` first, in their best row and then in the others.
     pub(super) fn prefer_left_of(&mut self, first: usize, x: i64) {
-        self.labels[first..].iter_mut().for_each(|label| label.candidates.sort_by_key(|rect| rect.left > x));
+        for label in &mut self.labels[first..] {
+            let best_row = label.candidates.first().map(|rect| rect.top);
+            label.candidates.sort_by_key(|rect| (Some(rect.top) != best_row, rect.left > x));
+        }
     }
 
     /// Makes `labels[first..]` try the positions across `x` first, row by row from the most centered. A label to one

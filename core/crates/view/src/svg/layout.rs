@@ -78,9 +78,12 @@ impl LaneBounds {
         rows
     }
 
-    /// Returns the rows for the label of a marker on the lifeline, nearest first.
+    /// Returns the rows for the label of a marker on the lifeline, best first. None of them covers a value.
     pub fn marker_rows(&self) -> Vec<i64> {
-        self.values.is_none().then(|| self.middle_row()).into_iter().chain(self.label_rows()).collect()
+        match self.values {
+            Some(values) => [self.label_rows(), vec![values - LABEL_HEIGHT]].concat(),
+            None => [vec![self.middle_row()], self.label_rows()].concat(),
+        }
     }
 }
 
@@ -168,8 +171,9 @@ fn lane_bounds(scene: &Scene, id: LaneId, top: i64, options: &Options, has_few_l
     // Fault markers are above the thin bars that show how long the faults last.
     let middle = if lane.owner == LaneOwner::Faults { bars - 9 } else { bars + bar_height / 2 };
     // The markers of reads and writes sit on the upper edge of the values.
+    let edge = if options.spacing == Spacing::Compact { middle } else { middle + 5 };
     let strips = scene.outline.values.iter().filter(|strip| strip.lane == id).count() as i64;
-    let values = (options.detail == Detail::Simple && strips > 0).then_some(middle + 2);
+    let values = (options.detail == Detail::Simple && strips > 0).then_some(edge);
     let bars_end = match values {
         Some(values) => values + strips * STRIP_HEIGHT - BAR_GAP,
         None => bars + i64::from(lane.rows.max(1)) * (bar_height + BAR_GAP) - BAR_GAP,
@@ -188,6 +192,7 @@ fn heights(scene: &Scene, id: LaneId, options: &Options, has_few_lanes: bool) ->
             && !(is_simple && scene.outline.labels.get(element).is_some_and(|label| label.english().is_empty()))
     });
     let labels = marks.take(3).count() as i64;
+    let misses_key = scene.replications.iter().any(|key| key.is_lost && key.target == id);
     let has_leases = || scene.bars.iter().any(|bar| bar.lane == id && bar.kind == BarKind::Lease);
     match scene.lanes[usize::from(id.0)].owner {
         LaneOwner::Faults if is_compact => (18, 3, 0),
@@ -197,6 +202,8 @@ fn heights(scene: &Scene, id: LaneId, options: &Options, has_few_lanes: bool) ->
         LaneOwner::Client(_) => (19, 20, 6),
         LaneOwner::Lock(_) | LaneOwner::Node(_) => match (is_simple, is_compact) {
             (true, true) if has_leases() => (16, 16, 0),
+            (true, false) if misses_key => (17 + ROW_HEIGHT, 28, 5),
+            (true, true) if misses_key && labels > 0 => (16 + ROW_HEIGHT, 16, 0),
             (true, false) if has_leases() || labels > 0 => (20, 28, 5),
             (true, _) => (0, 12, 0),
             (false, true) => (0, 15, 0),

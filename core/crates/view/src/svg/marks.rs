@@ -85,25 +85,13 @@ impl Renderer<'_> {
         self.show_from(mark.at);
         self.group(element, &format!("mark {class}"), mark.at, mark.at);
         let top = bounds.bar_top(mark.row);
-        // The fault of a message is drawn on that message, where it leaves the lane.
-        let peer = self.scene.outline.peers.get(&element).filter(|_| self.is_simple());
-        let y = match peer.and_then(|peer| self.layout.bounds(*peer)) {
-            Some(peer) if peer.top > bounds.top => bounds.bars_end + 8,
-            Some(_) if self.scene.lanes[usize::from(bounds.lane.0)].owner.receives_effects() => bounds.bars - 18,
-            Some(_) => bounds.bars - 6,
-            None => bounds.middle + top - bounds.bars,
-        };
+        let y = self.y_on_message(element, bounds).unwrap_or(bounds.middle + top - bounds.bars);
         if self.is_simple()
             && let Some(source) = self.scene.outline.grants.get(&element)
         {
             self.grant(*source, (x, top), &class);
             self.out.close();
-            let (first_label, rows) = (self.labels.len(), bounds.upper_rows());
-            let short = self.scene.outline.short_labels.get(&element).map_or("", |short| self.localize(short));
-            for text in [label, short] {
-                self.label_beside(Priority::High, &class, text, x, &rows);
-            }
-            return self.make_fallbacks(first_label + 1);
+            return self.grant_label([label, self.short_label_of(element)], &class, bounds, x);
         }
         // Without a grant, the start of the bar says all.
         if self.is_simple() && mark.kind == MarkKind::Entered && !self.is_mentioned {
@@ -119,7 +107,28 @@ impl Renderer<'_> {
             return self.obstacles.add(Rect::around(x, top - 4, 4));
         }
         self.obstacles.add(Rect { left: x - 9, right: x + 9, ..Rect::around(x, y, 7) });
-        self.mark_label(mark, label, bounds, x);
+        self.mark_label(mark, [label, self.short_label_of(element)], bounds, x);
+    }
+
+    /// Returns the y coordinate for the fault of a message: on that message, just outside the bars of the lane.
+    fn y_on_message(&self, element: Element, bounds: LaneBounds) -> Option<i64> {
+        let peer = self.scene.outline.peers.get(&element).filter(|_| self.is_simple())?;
+        Some(if self.layout.bounds(*peer)?.top > bounds.top {
+            bounds.bars_end + 8
+        } else if self.scene.lanes[usize::from(bounds.lane.0)].owner.receives_effects() {
+            // Above the head of the request.
+            bounds.bars - 18
+        } else {
+            bounds.bars - 6
+        })
+    }
+
+    fn grant_label(&mut self, texts: [&str; 2], tone: &str, bounds: LaneBounds, x: i64) {
+        let first_label = self.labels.len();
+        for text in texts {
+            self.label_beside(Priority::High, tone, text, x, &bounds.upper_rows());
+        }
+        self.make_fallbacks(first_label + 1);
     }
 
     /// Draws a grant as an arrow from the lane of the lease to the client's bar.
@@ -130,14 +139,14 @@ impl Renderer<'_> {
         self.out.close();
     }
 
-    fn mark_label(&mut self, mark: &Mark, label: &str, bounds: LaneBounds, x: i64) {
+    fn mark_label(&mut self, mark: &Mark, [label, short]: [&str; 2], bounds: LaneBounds, x: i64) {
         let class = tone_class(mark.tone);
         let first_label = self.labels.len();
         let mut rows = match bounds.lane {
             LaneId::FAULTS => bounds.marker_rows(),
             lane if self.scene.lanes[usize::from(lane.0)].owner.receives_effects() => bounds.marker_rows(),
-            _ if self.is_simple() => bounds.upper_rows(),
-            // Try the rows below the bars first, because a client's commands need the row above.
+            _ if self.is_simple() && mark.kind != MarkKind::Note => bounds.upper_rows(),
+            // Try the rows below the bars first, because a client's commands and grants need the row above.
             _ => bounds.label_rows(),
         };
         let ends_lease = matches!(mark.kind, MarkKind::Expired | MarkKind::Removed | MarkKind::Lost);
@@ -147,7 +156,7 @@ impl Renderer<'_> {
         }
         // The last resort is the marker's own row, where the label may cover a bar, but not a client's solid one.
         let is_client = matches!(self.scene.lanes[usize::from(bounds.lane.0)].owner, LaneOwner::Client(_));
-        if rows.is_empty() || (self.is_simple() && !is_client) || self.is_mentioned {
+        if rows.is_empty() || (self.is_simple() && !is_client) || (self.is_mentioned && short.is_empty()) {
             rows.push(bounds.middle_row() + bounds.bar_top(mark.row) - bounds.bars);
         }
         let is_important = mark.prominence == Prominence::High && mark.kind != MarkKind::Recovery;
@@ -174,6 +183,8 @@ impl Renderer<'_> {
             .collect();
         let anchor = if bounds.lane == LaneId::FAULTS { self.among_faults(x) } else { Anchor::without_neighbors(x) };
         self.label_at(priority, &class, label, anchor, &rows);
+        self.label_at(priority, &class, short, anchor, &rows);
+        self.make_fallbacks(first_label + 1);
         // Above or below a pause, the label would say that the client acted while it was paused.
         if let Some(pause) = self.scene.pause_before(mark) {
             self.label_at(priority, &class, self.localize(&mark.label), anchor, &rows);

@@ -28,7 +28,12 @@ impl Renderer<'_> {
         let start = (self.x(replication.sent), if source.top < target.top { source.bars_end } else { source.bars });
         let (x, y) = (self.x(replication.until), target.middle);
         // A lost key stops short of the replica.
-        let end = if replication.is_lost { (x, y - (y - start.1).signum() * 6) } else { (x, y) };
+        let is_at_top = self.is_simple() && source.top < target.top;
+        let end = match (replication.is_lost, is_at_top) {
+            (true, true) => (x, target.top + 7),
+            (true, false) => (x, y - (y - start.1).signum() * 6),
+            (false, _) => (x, y),
+        };
         let tone = tone_class(replication.tone);
         self.obstacles.add_line((start, end));
         self.show_from(replication.sent);
@@ -42,7 +47,11 @@ impl Renderer<'_> {
         if replication.is_lost {
             self.lost(end.0, end.1);
             let label = tr!("never replicated");
-            self.label_beside(Priority::High, &tone, self.localize(&label), x, &target.marker_rows());
+            let mut rows = target.marker_rows();
+            if is_at_top {
+                rows.sort_unstable();
+            }
+            self.label_beside(Priority::High, &tone, self.localize(&label), x, &rows);
         } else {
             self.out.leaf("path", &[("class", &"head"), ("d", &super::arrowhead(start, end))]);
         }

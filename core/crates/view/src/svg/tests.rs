@@ -42,7 +42,9 @@ fn labels(markup: &str) -> Vec<(i64, i64, i64)> {
     let lines = content.lines().filter(|line| line.starts_with("<text"));
     lines
         .map(|line| {
-            (numeric_attribute(line, "x"), numeric_attribute(line, "y"), text_width(&text(line), LABEL_FONT_SIZE))
+            let width = text_width(&text(line), LABEL_FONT_SIZE);
+            let left = numeric_attribute(line, "x") - if line.contains("\"middle\"") { width / 2 } else { 0 };
+            (left, numeric_attribute(line, "y"), width)
         })
         .collect()
 }
@@ -119,19 +121,42 @@ fn captions_wrap_to_fit() {
 }
 
 #[test]
-fn lost_marker_is_in_legend_and_below_client_lanes() {
+fn lost_marker_is_in_legend_and_above_client_lanes() {
     let has_legend_entry = |history| svg(&scene(&history, Vec::new()), &Options::default()).contains("lost message");
     assert!(has_legend_entry(quorum()) && !has_legend_entry(gc_pause()));
     let drawing = svg(&scene(&quorum(), Vec::new()), &Options::default());
-    let lanes = drawing.split("class=\"lane client-").skip(1);
-    let lowest = lanes.filter_map(|lane| lane.lines().find(|line| line.starts_with("<rect"))).last().expect("a lane");
-    let below = numeric_attribute(lowest, "y") + numeric_attribute(lowest, "height");
+    let (_, lane) = drawing.split_once("class=\"lane client-").expect("a lane");
+    let top = numeric_attribute(lane, "y");
+    let (drawing, _) = drawing.split_once("class=\"legend").expect("a legend");
     let markers: Vec<i64> = drawing
         .split("class=\"lost\" d=\"M")
         .skip(1)
         .map(|marker| marker.split([',', ' ']).nth(1).expect("a height").parse().expect("a number"))
         .collect();
-    assert!(markers.len() > 1 && markers.iter().all(|y| *y > below), "{markers:?} above {below}");
+    assert!(!markers.is_empty() && markers.iter().all(|y| *y < top), "{markers:?} below {top}");
+}
+
+#[test]
+fn a_lease_drains_and_a_renewal_refills_it() {
+    let mut scene = scene(&gc_pause(), Vec::new());
+    scene.bars.retain(|bar| bar.kind == crate::BarKind::Lease);
+    scene.bars.truncate(1);
+    let (from, until) = (scene.bars[0].from, scene.bars[0].until);
+    let halfway = Point { time: Time(from.time.0.midpoint(until.time.0)), event: from.event + 1 };
+    // The heights of the corners of the fill, in a bar that is 20 pixels high.
+    let mut heights = |expiries: &[(Point, Option<Time>)], present| {
+        scene.bars[0].expiries = expiries.to_vec();
+        let drawing = svg(&scene, &Options { present, ..Options::default() });
+        let path = drawing.split("\"time-left\" d=").nth(1).unwrap().split(" Z").next().unwrap();
+        let ys =
+            Vec::from_iter(path.split(' ').map(|to| to.rsplit([',', 'V']).next().unwrap().parse::<i64>().unwrap()));
+        Vec::from_iter(ys[1..ys.len() - 1].iter().map(|y| ys[0] - y))
+    };
+    let (grant, renewal) = ((from, Some(until.time)), (halfway, Some(halfway.time + until.time.since(from.time))));
+    assert_eq!(heights(&[grant], None), [20, 0]);
+    assert_eq!(heights(&[grant], Some(halfway)), [20, 10]);
+    assert_eq!(heights(&[grant, renewal], None), [20, 10, 20, 10]);
+    assert_eq!(heights(&[(from, None)], None), [20, 20]);
 }
 
 #[test]
