@@ -9,7 +9,7 @@ mod messages;
 mod state;
 pub mod worker;
 
-pub use components::{App, AppProperties, StoryPage, StoryProperties};
+pub use components::{App, AppProperties, StoryPage, StoryProperties, axis_end};
 pub use locklab_core::view::svg::Theme;
 pub use messages::{Messages, messages, theme, topic};
 pub use state::{
@@ -19,7 +19,8 @@ pub use state::{
     PendingImport, Picture, PointerTarget, Position, Presentation, Program, Question, ReviewAction, ReviewState,
     RunComparison, RunSource, Rung, Runner, RunnerAction, STORY, SavedReviewKey, SavedSession, ScenarioParameter,
     SearchAction, SearchState, Selection, Shelf, Showcase, ShownRun, Slide, SlideAction, SlideKind, Speed, Stage,
-    State, StepEdit, TRACK_LENGTH, Task, UndoHistory, View, Viewport, ViewportAction, Work, opening_slides, story,
+    State, StepEdit, TRACK_LENGTH, Task, UndoHistory, View, Viewport, ViewportAction, Work, opening_slides,
+    still_options, story,
 };
 pub use worker::MAX_STEPS;
 

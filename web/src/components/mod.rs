@@ -34,4 +34,4 @@ mod story;
 mod timeline;
 
 pub use app::{App, AppProperties};
-pub use story::{StoryPage, StoryProperties};
+pub use story::{StoryPage, StoryProperties, axis_end};

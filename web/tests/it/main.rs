@@ -27,6 +27,7 @@ mod shop;
 mod showcase;
 mod slides;
 mod story;
+mod story_geometry;
 mod view;
 mod viewport;
 mod work;

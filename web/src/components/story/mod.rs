@@ -130,7 +130,7 @@ fn part(chapter: &Chapter, deck: &Deck, all: &[Deck], language: Language) -> Htm
 }
 
 /// Readers compare the runs that have the same clients and faults, so those share an axis.
-fn axis_end(loaded: &LoadedRun, decks: &[Deck]) -> Time {
+pub fn axis_end(loaded: &LoadedRun, decks: &[Deck]) -> Time {
     let others = decks.iter().flat_map(Deck::runs).map(|slides| &slides[0].loaded);
     let alike = others.filter(|other| {
         other.scenario.faults == loaded.scenario.faults && other.scenario.clients == loaded.scenario.clients
