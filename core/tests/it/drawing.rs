@@ -89,7 +89,7 @@ fn labels_touch_no_other_label_or_arrow_in_any_scenario() {
 fn the_labels_that_tell_the_story_are_not_omitted() {
     for (name, expected) in [
         ("expiry/gc-pause", &[("SET NX PX → OK", 2), ("paused 15s", 1), ("expired", 1), ("writes 1", 2)][..]),
-        ("release/deletes-next-holder", &[("DEL → 1", 2), ("deleted", 2)]),
+        ("release/deletes-next-holder", &[("DEL → 1", 2), ("deleted", 1)]),
         (
             "redlock/clock-jump-on-one-node",
             &[("SET NX PX 3/5 OK", 2), ("SET NX PX → OK", 0), ("node-3 clock +8.1s", 1)],

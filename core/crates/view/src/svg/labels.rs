@@ -20,7 +20,7 @@ use super::layout::LABEL_HEIGHT;
 pub(super) enum Priority {
     /// The label of a fault's bar. Its background keeps it legible on the hatching of a pause or an outage.
     Pill,
-    /// A rejection or, in a simplified timeline, a fault or an expiry. These are often the point of the picture.
+    /// A rejection, an expiry or, in a simplified timeline, a fault. These are often the point of the picture.
     Highest,
     High,
     Normal,

@@ -164,6 +164,8 @@ impl Renderer<'_> {
             // What a client learns matters less than what happened.
             (true, true) if is_client && ends_lease => Priority::Normal,
             (true, true) => Priority::Highest,
+            // Commands can also use the row above a lease, but its end has no other.
+            (true, false) if ends_lease && !is_client => Priority::Highest,
             (true, false) => Priority::Normal,
             (false, _) => Priority::Low,
         };
