@@ -9,7 +9,7 @@ const OVERSOLD: &str = "2 sold of 1";
 
 /// Leaves the application for the story.
 pub async fn open_story(page: &Page<'_>, file: &str) -> anyhow::Result<()> {
-    Ok(page.goto(page.current_url().await?.join(file)?).await?)
+    Ok(page.goto(page.current_url().await?.join(file)?.as_str()).await?)
 }
 
 /// Returns the words that can be seen in the picture of an element.
@@ -52,6 +52,7 @@ pub async fn predict_and_scrub(page: &Page<'_>) -> anyhow::Result<()> {
 fn the_story_opens_on_the_failure_without_the_module() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         page.cdp().send_raw("Network.enable", json!({})).await?;
+        page.cdp().send_raw("Network.setBypassServiceWorker", json!({ "bypass": true })).await?;
         page.cdp().send_raw("Network.setBlockedURLs", json!({ "urls": ["*.wasm"] })).await?;
         for size in [Size::Desktop, Size::Phone] {
             page.browser().emulate(Appearance { size, ..Appearance::default() }).await?;
@@ -64,7 +65,7 @@ fn the_story_opens_on_the_failure_without_the_module() -> anyhow::Result<()> {
             slider.send_keys(Key::Home).await?;
             assert!(page.text_of(".outcomes").await?.starts_with("Sold once."));
             assert!(!picture(page, "story-opening").await?.contains(OVERSOLD));
-            slider.send_keys(Key::Right.to_string().repeat(11)).await?;
+            slider.send_keys(Key::Right.value().to_string().repeat(11)).await?;
             assert!(page.text_of(".outcomes").await?.starts_with("Sold twice."));
             let words = picture(page, "story-opening").await?;
             assert!(words.contains(OVERSOLD) && words.contains("11s"), "{words}");
