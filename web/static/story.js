@@ -197,11 +197,11 @@
       super.toggle();
     }
 
-    // The reader has scrolled on once the question reaches the top third of the screen, or the picture above it.
+    // The reader has scrolled on once the question is well past the middle of the screen, or at the picture above it.
     onScroll(isAtEnd) {
       if (!this.isAsking) return;
       const [picture, quiz] = [this.figure, this.quiz].map((part) => part.getBoundingClientRect());
-      const line = quiz.right <= picture.left ? innerHeight / 3 : picture.bottom + 24;
+      const line = quiz.right <= picture.left ? innerHeight * 0.4 : picture.bottom + 24;
       if (picture.bottom < 0) this.scrub(this.until);
       else if (quiz.top <= line || isAtEnd) this.goOn(this.index === this.asked && this.isAtStop ? HURRY / 2 : HURRY);
     }
