@@ -129,11 +129,12 @@ fn part(chapter: &Chapter, deck: &Deck, all: &[Deck], language: Language) -> Htm
     }
 }
 
-/// Readers compare the runs that have the same clients and faults, so those share an axis.
+/// Readers compare the runs that have the same faults, or none and the same clients, so those share an axis.
 pub fn axis_end(loaded: &LoadedRun, decks: &[Deck]) -> Time {
     let others = decks.iter().flat_map(Deck::runs).map(|slides| &slides[0].loaded);
     let alike = others.filter(|other| {
-        other.scenario.faults == loaded.scenario.faults && other.scenario.clients == loaded.scenario.clients
+        other.scenario.faults == loaded.scenario.faults
+            && (!loaded.scenario.faults.is_empty() || other.scenario.clients == loaded.scenario.clients)
     });
     alike.filter_map(|other| Some(other.run().ok()?.scene.axis_end())).max().expect("a run is like itself")
 }
