@@ -369,6 +369,7 @@ impl Builder<'_> {
             from: self.point_at(from),
             until: self.point_at(until.unwrap_or(Time::NEVER)),
             open: until.is_none(),
+            expiries: Vec::new(),
             label: Text::default(),
             note: Text::default(),
             description,
