@@ -189,8 +189,8 @@ fn presented(route: &str) -> State {
 #[test]
 fn a_question_dims_nothing() {
     let is_dimmed = |route| presented(route).export_picture(None).contains(" past\"");
-    assert!(is_dimmed("lessons/fencing/3"));
-    assert!(!is_dimmed("lessons/fencing/4"));
+    assert!(is_dimmed("lessons/fencing/4"));
+    assert!(!is_dimmed("lessons/fencing/5"));
 }
 
 #[test]
