@@ -1,7 +1,7 @@
 //! Gives the slides before and after a change one time axis.
 //!
 //! A lesson compares the runs of one scenario. Nearly all runs of the story have the same scenario, so it compares
-//! those that also have the same clients and faults. These can be in different parts: the crash that ends v1 opens v2.
+//! those that meet the same attack. These can be in different parts: the crash that ends v1 opens v2.
 
 use std::rc::Rc;
 
@@ -44,8 +44,9 @@ fn counterparts_in_story(chapter: &Chapter, runs: &[Rc<LoadedRun>]) -> Vec<Rc<Lo
     sources.filter_map(|source| LoadedRun::new(&source).ok()).map(Rc::new).collect()
 }
 
+/// Returns whether two runs have the same faults, or none and the same clients.
 fn is_same_attack(one: &Scenario, other: &Scenario) -> bool {
-    one.clients == other.clients && one.faults == other.faults
+    one.faults == other.faults && (!one.faults.is_empty() || one.clients == other.clients)
 }
 
 fn with_axis_of(loaded: &LoadedRun, mut scenes: Vec<Scene>) -> LoadedRun {

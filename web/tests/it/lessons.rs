@@ -98,6 +98,7 @@ fn the_slides_before_and_after_a_change_share_an_axis() {
         ["v4/99", "v5/1"],
         ["v5/99", "fencing/1"],
         ["redlock/99", "fencing/1"],
+        ["fencing/1", "conditional-update/1"],
         ["double-charge/1", "double-charge/99"],
         ["06-redlock-clocks/1", "06-redlock-clocks/99"],
     ] {
