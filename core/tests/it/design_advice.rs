@@ -65,7 +65,7 @@ fn a_search_with_endless_polls_and_renewals_is_complete() {
 /// Reviews a design with the default budget, which must suffice.
 fn complete_review(request: &DesignRequest) -> DesignReport {
     let report = review_design(request).unwrap();
-    let coverage = report.recommendation.remaining.last().unwrap().english();
+    let coverage = report.recommendation.remaining.last().unwrap().text.english();
     assert!(coverage.contains("is complete for"), "{}: {coverage}", report.title.english());
     report
 }
@@ -147,7 +147,7 @@ fn a_search_that_is_cut_short_leaves_the_pass_standing_and_says_so() {
         request.budget.states_per_fault = states;
         let report = review_design(&request).unwrap();
         assert!(report.passed());
-        let said = report.recommendation.remaining.last().unwrap().english();
+        let said = report.recommendation.remaining.last().unwrap().text.english();
         assert!(said.contains(coverage), "{said}");
     }
 }

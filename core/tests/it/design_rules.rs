@@ -52,7 +52,7 @@ fn a_costly_edit_comes_only_with_the_fault_that_the_report_names() {
         assert_eq!((&*edits(&report), report.passed()), ("", passes), "{name}");
         assert!(report.recommendation.summary.english().contains(risk), "{name}");
 
-        let quoted = report.recommendation.remaining[0].english().split('`').skip(1).step_by(2);
+        let quoted = report.recommendation.remaining[0].text.english().split('`').skip(1).step_by(2);
         let with_fault = review(&format!("{}\n{}", file(name), Vec::from_iter(quoted).join("\n")), CrashHolding);
         assert!(edits(&with_fault).contains(costly) && !with_fault.passed(), "{name}");
     }

@@ -179,7 +179,7 @@ fn a_stopped_review_does_not_pass_and_says_what_it_did_not_try() {
     });
     let report = job.report().unwrap();
     assert!(!report.passed() && report.recommendation.action == RecommendationKind::Undecided);
-    assert!(report.recommendation.remaining[0].english().starts_with("No other design was tried"));
+    assert!(report.recommendation.remaining[0].text.english().starts_with("No other design was tried"));
 }
 
 #[test]

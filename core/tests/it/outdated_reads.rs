@@ -151,7 +151,8 @@ fn a_review_says_where_an_outdated_read_was_seen() {
     ] {
         let advice = review(&text).recommendation;
         answers += &format!("{} (passes: {})\n", advice.summary.english(), advice.passes);
-        let notes = advice.reasons.iter().chain(&advice.remaining).map(|text| text.english());
+        let notes =
+            advice.reasons.iter().chain(advice.remaining.iter().map(|remark| &remark.text)).map(|text| text.english());
         answers.extend(notes.filter(|text| text.contains("outdated")).map(|text| format!("  {text}\n")));
     }
     expect![[r#"

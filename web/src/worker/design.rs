@@ -6,6 +6,10 @@ use locklab_core::i18n::Text;
 use locklab_core::view::document::{Document, Embedding};
 use serde::{Deserialize, Serialize};
 
+/// The widths in pixels for which pictures are laid out. On a slide, one fills the width and leaves room for the text.
+const REPORT_WIDTH: u32 = 760;
+const SLIDE_WIDTH: u32 = 1_040;
+
 /// The report of `locklab review FILE`, ready to be displayed and saved.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct DesignPage {
@@ -33,7 +37,7 @@ impl From<&DesignReport> for DesignPage {
             summary: report.recommendation.summary.clone(),
             fixed: (!report.recommendation.edits.is_empty()).then(|| report.fixed_scenario.clone()),
             assumptions: report.recommendation.assumptions.clone(),
-            article: article(&linked),
+            article: article(&linked, REPORT_WIDTH),
             slides: report.slides().into_iter().map(SlidePage::from).collect(),
             html: Text::from_fn(|language| document.html(language)),
             markdown: Text::from_fn(|language| document.markdown(language)),
@@ -54,7 +58,7 @@ pub struct SlidePage {
 
 impl From<DesignSlide> for SlidePage {
     fn from(DesignSlide { heading, body, code }: DesignSlide) -> SlidePage {
-        SlidePage { heading, body: article(&body), code: code.as_ref().map(article) }
+        SlidePage { heading, body: article(&body, SLIDE_WIDTH), code: code.map(|code| article(&code, SLIDE_WIDTH)) }
     }
 }
 
@@ -99,11 +103,14 @@ pub struct DiagnosisPage {
 
 impl From<Diagnosis> for DiagnosisPage {
     fn from(diagnosis: Diagnosis) -> DiagnosisPage {
-        DiagnosisPage { article: article(&Document::build(|doc| diagnosis.write(doc))), summary: diagnosis.summary }
+        DiagnosisPage {
+            article: article(&Document::build(|doc| diagnosis.write(doc)), REPORT_WIDTH),
+            summary: diagnosis.summary,
+        }
     }
 }
 
-fn article(document: &Document) -> Text {
-    let embedding = Embedding { timeline_width: 760, ..Embedding::default() };
+fn article(document: &Document, timeline_width: u32) -> Text {
+    let embedding = Embedding { timeline_width, ..Embedding::default() };
     Text::from_fn(|language| document.html_article(language, &embedding))
 }

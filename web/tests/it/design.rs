@@ -53,14 +53,28 @@ fn assert_slides(slides: &[String], phrases: &[&str]) {
 }
 
 #[test]
-fn slides_lead_from_the_design_to_the_decision() {
+fn slides_lead_from_the_design_to_the_change_and_its_limits() {
     let state = filled_in("edit-value", &[]);
     let slides = slides(state.clone(), quick_request(&state));
     assert_slides(
         &slides,
-        &["UPDATE document", "was lost", "version + 1", "rejected", "did not cover", "Recommendation"],
+        &["UPDATE document", "was lost", "version + 1", "rejected", "did not cover", "What this assumes"],
     );
     assert!(!slides[0].contains("version + 1") && !slides[5].contains("ruled_out"));
+    assert_eq!(slides.concat().matches("Recommendation").count(), 1);
+}
+
+#[test]
+fn slides_name_each_edit_once_and_no_command() {
+    let state = filled_in("run-alone", &[("lock.kind", "setnx-expire")]);
+    let Some(WorkerMessage::Design(page)) = run_job(&JobRequest::Design(quick_request(&state))).pop() else {
+        panic!("the review failed")
+    };
+    assert!(page.markdown.english().contains("locklab explain"), "{}", page.markdown.english());
+    let parts = page.slides.iter().flat_map(|slide| slide.code.iter().chain([&slide.body]));
+    let text = String::from_iter(parts.map(|part| text_of(part.english())));
+    assert!(!text.contains("locklab "), "{text}");
+    assert_eq!(text.matches("with an owner check").count(), 1, "{text}");
 }
 
 #[test]
@@ -73,7 +87,7 @@ fn slides_without_a_change_say_why_there_is_none() {
         (&incurable, quick_request(&incurable), "but a long pause can"),
         (&passing, stopped, "Stopped early"),
     ] {
-        assert_slides(&slides(state.clone(), request), &["Our design", reason, "What remains", reason]);
+        assert_slides(&slides(state.clone(), request), &["Our design", reason, "What remains", "What this assumes"]);
     }
 }
 

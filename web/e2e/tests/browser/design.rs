@@ -161,8 +161,7 @@ fn a_system_is_entered_reviewed_reloaded_and_presented() -> anyhow::Result<()> {
         }
 
         page.click("#present-review").await?;
-        for heading in ["Our design", "What goes wrong", "What to change", "The same test", "What remains", "decision"]
-        {
+        for heading in ["Our design", "What goes wrong", "What to change", "The same test", "What remains", "assumes"] {
             let slide = page.element("#review-slide:focus").await?;
             assert!(page.text_of("h1").await?.contains(heading), "{heading}");
             assert!(page.execute(FITS, vec![]).await?.convert::<bool>()?, "{heading}");

@@ -34,7 +34,7 @@ impl DesignReport {
         if !recommendation.edits.is_empty() {
             doc.section(self.change_heading(), |doc| self.write_change(doc));
         }
-        doc.section(tr!("What remains"), |doc| doc.bullets(&recommendation.remaining));
+        doc.section(tr!("What remains"), |doc| doc.bullets(recommendation.remaining.clone()));
         doc.section(tr!("What this assumes"), |doc| {
             doc.paragraph(paragraph(self.assumptions()));
             self.notices.iter().for_each(|(label, text)| doc.field(label, text));

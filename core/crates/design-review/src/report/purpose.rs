@@ -51,7 +51,7 @@ fn mistake(change: &DesignChange, lesser: &ReviewedSystem, best: &ReviewedSystem
     Some(match change {
         DesignChange::RepairLock => match lesser.runnable().and_then(MeasuredSystem::known_lock_defect) {
             Some(defect) => uncapitalized(&defect.kind.title()),
-            None => tr!("it keeps the defects that `locklab review {lock}` shows", lock = lesser.system.lock.name),
+            None => tr!("it keeps the defects of `{lock}`", lock = lesser.system.lock.name),
         },
         DesignChange::UnlockOnlyIfHeld => tr!("a client tries to release a lock that another one holds"),
         DesignChange::RowOrder => tr!("two transactions can deadlock, and the database aborts one"),

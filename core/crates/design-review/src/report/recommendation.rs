@@ -43,7 +43,7 @@ pub struct Recommendation {
     /// What to do if the least certain edit is not possible.
     pub fallback: Option<Remark>,
     /// What can still go wrong, and what was not tested, in paragraphs.
-    pub remaining: Vec<Text>,
+    pub remaining: Vec<Remark>,
     /// What else must be true for the answer to hold, in clauses.
     pub relies_on: Vec<Text>,
 }
@@ -101,8 +101,8 @@ impl Recommendation {
         match (unjudged::describe(best), action) {
             (None, _) => {}
             (Some(text), RecommendationKind::NotJudged) if contrast.is_none() => reasons.insert(0, text),
-            (Some(text), _) if best.unjudged().is_some() => risks.insert(0, text),
-            (Some(text), _) => risks.insert(risks.len() - 1, text),
+            (Some(text), _) if best.unjudged().is_some() => risks.insert(0, text.into()),
+            (Some(text), _) => risks.insert(risks.len() - 1, text.into()),
         }
         Recommendation {
             action,
@@ -122,7 +122,7 @@ impl Recommendation {
                     .chain(tested_values(&current.system, &best.system)),
             ),
             fallback: fallback(review),
-            remaining: not_tried(review).into_iter().chain(risks).collect(),
+            remaining: not_tried(review).map(Remark::from).into_iter().chain(risks).collect(),
             relies_on: assumptions(review, measured, stated),
         }
     }

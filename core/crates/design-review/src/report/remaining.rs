@@ -9,6 +9,7 @@ use locklab_history::time::Span;
 use locklab_history::{ClientStep, RenewalMargin, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{DuplicateCost, ResourceStore, Topology};
+use locklab_view::document::Remark;
 
 use super::costly_cure::costly_cure;
 use super::coverage::coverage;
@@ -18,18 +19,18 @@ use super::wording::{any_run, database_name, join_with_or, list, paragraph, titl
 use crate::{Condition, Review, ReviewedSystem};
 
 /// Returns what can still go wrong in `best`, most important first. `defect` is a rule that its lock breaks.
-pub(super) fn remaining(review: &Review, best: &ReviewedSystem, defect: Option<&RootCause>) -> Vec<Text> {
-    let mut items = risks(review, best);
-    items.extend(pause_margin(review, best));
-    items.extend(durable_store(review, best));
-    items.extend(repeat_or_loss(best));
-    items.extend(defect.and_then(|defect| broken_rule(&best.system, defect)));
-    items.extend(kept_mistakes(best));
-    items.extend(unfinished_work(best));
-    items.extend(repeated_work(best));
-    items.extend(blocking(best));
-    items.push(paragraph(coverage(review, best).into_iter().chain([not_covered(&best.system)])));
-    items
+pub(super) fn remaining(review: &Review, best: &ReviewedSystem, defect: Option<&RootCause>) -> Vec<Remark> {
+    let mut harms = risks(review, best);
+    harms.extend(pause_margin(review, best));
+    harms.extend(durable_store(review, best));
+    harms.extend(repeat_or_loss(best));
+    let defect = defect.and_then(|defect| broken_rule(&best.system, defect));
+    let mut limits = kept_mistakes(best);
+    limits.extend(unfinished_work(best));
+    limits.extend(repeated_work(best));
+    limits.extend(blocking(best));
+    limits.push(paragraph(coverage(review, best).into_iter().chain([not_covered(&best.system)])));
+    harms.into_iter().map(Remark::from).chain(defect).chain(limits.into_iter().map(Remark::from)).collect()
 }
 
 /// Returns the finer limits of the tests, as clauses.
@@ -99,13 +100,11 @@ fn repeat_or_loss(best: &ReviewedSystem) -> Option<Text> {
         .then(|| tr!("The call has no idempotency key, so you must choose between a repeated call and a lost one."))
 }
 
-fn broken_rule(System { lock, .. }: &System, defect: &RootCause) -> Option<Text> {
+fn broken_rule(System { lock, .. }: &System, defect: &RootCause) -> Option<Remark> {
     let argument = if lock.is_built_in() { &*lock.name } else { "FILE.lock" };
-    Some(tr!(
-        "The lock breaks the rule `{rule}` ({defect}). For its repair, run `locklab review {argument}`.",
-        rule = defect.rule?.id(),
-        defect = defect.kind.title(),
-        argument
+    Some(Remark::new(
+        tr!("The lock breaks the rule `{rule}` ({defect}).", rule = defect.rule?.id(), defect = defect.kind.title()),
+        tr!("For its repair, run `locklab review {argument}`.", argument),
     ))
 }
 

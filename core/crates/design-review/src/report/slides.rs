@@ -1,10 +1,10 @@
 //! Lays out a design review for a meeting. The slides have the parts and the wording of the `document`.
 
 use locklab_i18n::{Text, tr};
-use locklab_view::document::{Document, TextTone};
+use locklab_view::document::Document;
 
 use super::wording::paragraph;
-use super::{DesignReport, RecommendedEdit};
+use super::{DesignReport, RecommendationKind, RecommendedEdit};
 
 /// One slide of a design review.
 #[derive(Clone, Debug)]
@@ -19,25 +19,23 @@ pub struct DesignSlide {
 
 impl DesignReport {
     /// Returns the slides: the design, how it fails, the change, the same fault afterwards, what remains, and the
-    /// decision. Those about a change are left out if none is recommended.
+    /// assumptions. Those about a change are left out if none is recommended.
     pub fn slides(&self) -> Vec<DesignSlide> {
         let mut slides = vec![self.design_slide(), self.problem_slide()];
         if !self.recommendation.edits.is_empty() {
             slides.push(self.change_slide());
             slides.extend(self.result_slide());
         }
-        slides.push(DesignSlide::new(tr!("What remains"), |doc| doc.bullets(&self.recommendation.remaining)));
-        slides.push(self.decision_slide());
+        slides.push(DesignSlide::new(tr!("What remains"), |doc| doc.bullets(self.recommendation.remaining.clone())));
+        slides.push(self.assumptions_slide());
         slides
     }
 
     fn design_slide(&self) -> DesignSlide {
-        let slide = DesignSlide::new(self.title.clone(), |doc| {
+        DesignSlide::new(self.title.clone(), |doc| {
             doc.paragraph(&self.question);
-            self.understood.iter().for_each(|(label, text)| doc.field(label, text));
-            doc.paragraph(TextTone::Muted.text(tr!("* = assumed")));
-        });
-        DesignSlide { code: Some(Document::build(|doc| self.current_code.write(doc))), ..slide }
+            self.current_code.write(doc);
+        })
     }
 
     fn problem_slide(&self) -> DesignSlide {
@@ -51,9 +49,16 @@ impl DesignReport {
     }
 
     fn change_slide(&self) -> DesignSlide {
-        let slide = DesignSlide::new(self.change_heading(), |doc| {
-            self.write_summary(doc);
-            doc.bullets(self.recommendation.edits.iter().map(RecommendedEdit::explanation));
+        let slide = DesignSlide::new(self.change_heading(), |doc| match &self.recommendation.edits[..] {
+            // The summary names a single edit, and the slide before has shown what it is for.
+            [_] => self.write_summary(doc),
+            edits => {
+                // The summary would repeat the list, but nothing else says that the list is provisional.
+                if self.recommendation.action == RecommendationKind::Undecided {
+                    self.write_summary(doc);
+                }
+                doc.bullets(edits.iter().map(RecommendedEdit::explanation));
+            }
         });
         DesignSlide { code: Some(Document::build(|doc| self.code.write(doc))), ..slide }
     }
@@ -71,14 +76,11 @@ impl DesignReport {
         }))
     }
 
-    fn decision_slide(&self) -> DesignSlide {
-        DesignSlide::new(tr!("The decision"), |doc| {
-            self.write_summary(doc);
+    fn assumptions_slide(&self) -> DesignSlide {
+        DesignSlide::new(tr!("What this assumes"), |doc| {
+            doc.bullets(self.assumptions());
             self.recommendation.fallback.iter().for_each(|fallback| doc.paragraph(fallback.clone()));
-            doc.section(tr!("What this assumes"), |doc| {
-                doc.bullets(self.assumptions());
-                self.notices.iter().for_each(|(label, text)| doc.field(label, text));
-            });
+            self.notices.iter().for_each(|(label, text)| doc.field(label, text));
         })
     }
 

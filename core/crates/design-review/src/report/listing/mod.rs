@@ -25,7 +25,7 @@ mod side;
 
 use locklab_edits::System;
 use locklab_i18n::{Text, tr};
-use locklab_view::document::Document;
+use locklab_view::document::{Document, Medium};
 use locklab_view::line_diff;
 use serde::Serialize;
 
@@ -40,6 +40,9 @@ pub struct DesignCode {
     pub stores: Vec<&'static str>,
     /// What to do once, such as adding a column, as a diff. May be empty.
     pub schema: Text,
+    /// The same without comments that refer to the command line.
+    #[serde(skip)]
+    schema_on_web: Text,
     /// The program of each kind of client that updates the data or has to change.
     pub programs: Vec<Program>,
 }
@@ -74,14 +77,19 @@ impl DesignCode {
             }
             new_lines.extend(after);
         }
-        Some(DesignCode { stores: new.stores(), schema: join(&preamble::rows(&old, &new, &new_lines)), programs })
+        let [schema, schema_on_web] =
+            [Medium::CommandLine, Medium::Web].map(|medium| join(&preamble::rows(&old, &new, &new_lines, medium)));
+        Some(DesignCode { stores: new.stores(), schema, schema_on_web, programs })
     }
 
     /// Adds the listing to `doc`, without a heading.
     pub fn write(&self, doc: &mut Document) {
         let has_schema = self.schema != Text::default();
         if has_schema {
-            doc.diff(&self.schema);
+            doc.only(Medium::CommandLine, |doc| doc.diff(&self.schema));
+        }
+        if self.schema_on_web != Text::default() {
+            doc.only(Medium::Web, |doc| doc.diff(&self.schema_on_web));
         }
         for (index, program) in self.programs.iter().enumerate() {
             if has_schema || index > 0 {

@@ -3,6 +3,7 @@
 use locklab_history::{CellId, ClientStep, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_resource::{KeyUse, ResourceStore, schema};
+use locklab_view::document::Medium;
 
 use super::client::Client;
 use super::job::Usage;
@@ -10,9 +11,9 @@ use super::line::{Line, Row};
 use super::side::Side;
 
 /// Returns the rows of the preamble. `lines` are those of all new programs.
-pub(super) fn rows(old: &Side, new: &Side, lines: &[Line]) -> Vec<Row> {
+pub(super) fn rows(old: &Side, new: &Side, lines: &[Line], medium: Medium) -> Vec<Row> {
     let statements = lock_table(old, new).into_iter().chain(data_tables(old, new));
-    let comments = [lock_comments(old, new, lines), data_comments(old, new, lines), key_comments(new)].concat();
+    let comments = [lock_comments(old, new, lines, medium), data_comments(old, new, lines), key_comments(new)].concat();
     statements.map(Row::Added).chain(comments.into_iter().map(Row::Kept)).collect()
 }
 
@@ -62,10 +63,11 @@ fn data_tables(old: &Side, new: &Side) -> Vec<Text> {
     statements
 }
 
-fn lock_comments(old: &Side, new: &Side, lines: &[Line]) -> Vec<Text> {
+fn lock_comments(old: &Side, new: &Side, lines: &[Line], medium: Medium) -> Vec<Text> {
     let mut comments = Vec::new();
     let lock = &new.system.lock;
-    if lock.name != old.system.lock.name
+    if medium == Medium::CommandLine
+        && lock.name != old.system.lock.name
         && lock.is_built_in()
         && (new.system.changes_lock() || lock.library.is_none())
         && new.system.takes_lock()
