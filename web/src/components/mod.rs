@@ -26,6 +26,7 @@ mod projector;
 mod prose;
 mod review;
 mod run;
+mod scoreboard;
 mod search;
 mod select;
 mod showcase;

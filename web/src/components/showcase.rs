@@ -1,20 +1,29 @@
-//! The top of the front page: one sentence, a choice of what goes wrong, and the ladder.
+//! The front page: what Locklab is, a choice of what goes wrong, the ladder and the scoreboard.
 
 use locklab_core::i18n::{Language, Localize};
-use locklab_core::time::Span;
-use locklab_core::tr;
 use locklab_core::view::{Ladder, LadderRow};
 use yew::{Callback, Html, InputEvent, Properties, classes, component, html};
 
 use super::header::{guide_url, story_url};
 use super::prose::inline_about;
+use super::scoreboard::scoreboard;
 use crate::browser::input;
 use crate::messages::messages;
-use crate::state::{Action, Grade, Mishap, Rung, Showcase};
+use crate::state::{Action, Grade, Mishap, Rung, Showcase, State};
 
 /// The widths in pixels for which the strips are laid out. The style sheet shows one of the two.
 const WIDE: i64 = 700;
 const NARROW: i64 = 350;
+
+pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
+    html! {
+        <main key="front" class="front">
+            <ShowcaseView language={state.language} showcase={state.showcase} {dispatch} />
+            { scoreboard(state.language) }
+            { doors(state.language) }
+        </main>
+    }
+}
 
 #[derive(PartialEq, Properties)]
 pub struct ShowcaseProperties {
@@ -33,7 +42,10 @@ pub fn ShowcaseView(properties: &ShowcaseProperties) -> Html {
     html! {
         <section class="showcase">
             <div class="showcase-top">
-                <h2>{ showcase.mishap.headline().in_language(language) }</h2>
+                <div>
+                    <p class="about">{ messages.about }</p>
+                    <h2>{ showcase.mishap.headline().in_language(language) }</h2>
+                </div>
                 <a class="primary" href={story_url(language)}>{ messages.to_story }</a>
             </div>
             <div class="pills" role="group" aria-label={messages.mishaps}>
@@ -52,23 +64,19 @@ pub fn ShowcaseView(properties: &ShowcaseProperties) -> Html {
                     </p>
                     { length_slider(properties) }
                 </div>
-                <div class="ladder-repair">
-                    <p>{ inline_about(showcase.conclusion(&ladder).in_language(language), &[]) }</p>
-                    <span aria-hidden="true">{ messages.record_heading }</span>
-                </div>
-                for ((rung, run), strip) in Rung::ALL.iter().zip(&ladder.rows).zip(strips) {
-                    { row(rung, run, strip, properties) }
+                <p class="ladder-repair">{ inline_about(showcase.conclusion(&ladder).in_language(language), &[]) }</p>
+                for group in ladder.equal_runs() {
+                    { row(&group, &ladder.rows[group[0]], strips[group[0]].clone(), properties) }
                 }
                 <div class="ladder-axis">{ axis }<small class="muted">{ messages.open_row }</small></div>
                 { legend(&ladder, language) }
-                <p class="ladder-answer">{ inline_about(messages.showcase_answer, &[]) }</p>
             </div>
         </section>
     }
 }
 
 /// Renders the links that lead on from the ladder.
-pub fn doors(language: Language) -> Html {
+fn doors(language: Language) -> Html {
     let messages = messages(language);
     html! {
         <p class="doors">
@@ -80,15 +88,18 @@ pub fn doors(language: Language) -> Html {
 }
 
 fn length_slider(ShowcaseProperties { language, showcase, dispatch }: &ShowcaseProperties) -> Html {
-    let Showcase { mishap, seconds: Some(seconds) } = *showcase else { return Html::default() };
+    let showcase = *showcase;
+    let Some(length) = showcase.length else { return Html::default() };
+    let [min, step, max, value] =
+        [showcase.min_length(), Showcase::STEP, Showcase::MAX_LENGTH, length].map(Showcase::seconds);
     let oninput = dispatch.reform(move |event: InputEvent| {
-        Action::Show(Showcase { mishap, seconds: input::value(&event).and_then(|value| value.parse().ok()) })
+        Action::Show(showcase.with_seconds(&input::value(&event).unwrap_or_default()))
     });
     html! {
         <label>
             <span class="muted">{ messages(*language).mishap_length }</span>
-            <input type="range" min="1" max={Showcase::MAX_SECONDS.to_string()} value={seconds.to_string()} {oninput} />
-            <b>{ Span::from_secs(seconds).localize(*language) }</b>
+            <input type="range" {min} {step} {max} {value} {oninput} />
+            <b>{ length.localize(*language) }</b>
         </label>
     }
 }
@@ -99,37 +110,25 @@ fn strips(ladder: &Ladder, language: Language) -> Vec<Html> {
     pairs.map(|(wide, narrow)| Html::from_html_unchecked((wide + &narrow).into())).collect()
 }
 
-fn row(rung: &Rung, run: &LadderRow, strip: Html, properties: &ShowcaseProperties) -> Html {
+/// Renders a run, with a link for each lock that has it. `group` has their indices in [`Rung::ALL`].
+fn row(group: &[usize], run: &LadderRow, strip: Html, properties: &ShowcaseProperties) -> Html {
     let ShowcaseProperties { language, showcase, .. } = *properties;
-    let (symbol, tone) = showcase.grade(run).style();
-    let repair = (rung.lock == showcase.mishap.repaired_by()).then_some("is-repair");
-    let href = format!("#{}/{}", showcase.route(), rung.lock);
+    let rungs = group.iter().map(|index| Rung::ALL[*index]);
+    let (symbol, tone) = Grade::of(run).style();
+    let repair = rungs.clone().any(|rung| rung.lock == showcase.mishap.repaired_by()).then_some("is-repair");
     html! {
-        <a class={classes!("rung", tone, repair)} data-lock={rung.lock} {href}>
-            <span class="rung-name">
-                <b>{ rung.name.in_language(language) }</b>
-                <code>{ rung.commands.in_language(language) }</code>
+        <div class={classes!("rung", tone, repair)}>
+            <span class="rung-names">
+                for rung in rungs {
+                    <a data-lock={rung.lock} href={format!("#{}/{}", showcase.route(), rung.lock)}>
+                        <b>{ rung.name.in_language(language) }</b>{ " " }
+                        <code>{ rung.commands.in_language(language) }</code>
+                    </a>
+                }
             </span>
             { strip }
             <strong>{ format!("{symbol} {}", run.outcome.in_language(language)) }</strong>
-            { record(rung, showcase.mishap, language) }
-        </a>
-    }
-}
-
-/// Renders how a row does under every mishap, so that nobody judges it by the one that is `shown`.
-fn record(rung: &Rung, shown: Mishap, language: Language) -> Html {
-    let count = rung.record.iter().filter(|grade| **grade == Grade::Survives).count() as u64;
-    let summary = tr!("Survives {count} of the six faults", count).localize(language);
-    html! {
-        <span class="rung-record" role="img" aria-label={summary}>
-            for ((mishap, _, label), (symbol, tone)) in Mishap::ALL.into_iter().zip(rung.record.map(Grade::style)) {
-                <i class={classes!(tone, (mishap == shown).then_some("is-shown"))} title={label.in_language(language)}>
-                    { symbol }
-                </i>
-            }
-            <span>{ format!("{count}/{}", rung.record.len()) }</span>
-        </span>
+        </div>
     }
 }
 

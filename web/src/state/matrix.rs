@@ -1,55 +1,24 @@
 //! State of the comparison matrix, which fills in as a worker evaluates its cells.
 //!
-//! A row is a [`Mechanism`] (a lock, with or without a guard at the resource), and a column is a failure mode. By
-//! default, a small table shows only the main locks and faults. Its cells are computed ahead of time.
+//! A row is a [`Mechanism`] (a lock, with or without a guard at the resource), and a column is a failure mode.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use locklab_core::api::Error;
 use locklab_core::api::compare::CompareCell;
-use locklab_core::compare::{FailureMode, Mechanism, find_mechanisms, mechanisms, trade_offs};
-use locklab_core::i18n::{Language, Message as Label, Text};
-use locklab_core::locks::ServerRequirement;
-use locklab_core::msg;
+use locklab_core::compare::{FailureMode, Mechanism, mechanisms, trade_offs};
+use locklab_core::i18n::{Language, Text};
 
 use super::{State, View};
 use crate::worker::{CellKey, JobRequest, WorkerMessage};
 
-/// The rows of the small table, each with its label. `v1` to `v5` are versions of a Redis lock.
-const MAIN_MECHANISMS: [(&str, Label); 9] = [
-    ("v1", msg!("no expiry")),
-    ("v2", msg!("a TTL in a second command")),
-    ("v3", msg!("a TTL in the same command")),
-    ("v4", msg!("release checks the owner")),
-    ("v5", msg!("watchdog")),
-    ("redlock", msg!("Redlock")),
-    ("fenced+fencing", msg!("fencing tokens from Redis")),
-    ("etcd+fencing", msg!("fencing tokens from etcd")),
-    ("none+atomic", msg!("conditional UPDATE, no lock")),
-];
-
-/// The columns of the small table. They are chosen so that each of the locks v2 to v5 fails in fewer columns than the
-/// version before it, as in the summary of `locklab compare`.
-const MAIN_FAILURE_MODES: [FailureMode; 7] = [
-    FailureMode::CrashHolding,
-    FailureMode::CrashMidCall,
-    FailureMode::Reset,
-    FailureMode::DelayRelease,
-    FailureMode::LongWork,
-    FailureMode::Pause,
-    FailureMode::Failover,
-];
-
-/// The cells of the small table, one on each line. This is the golden file of a test.
-const MAIN_TABLE: &str = include_str!("main-table.jsonl");
-
 /// The evaluated cells, the row filter and the expanded cell.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct MatrixState {
     entries: Rc<BTreeMap<CellKey, Rc<CompareCell>>>,
-    /// Whether all locks and failure modes are shown instead of the small table.
-    pub is_full: bool,
+    /// Whether the matrix is shown instead of the ladder.
+    pub is_shown: bool,
     /// A case-insensitive substring that a row's name or title must contain.
     pub filter: String,
     /// The cell whose details are shown.
@@ -69,49 +38,15 @@ pub enum MatrixAction {
     Worker(WorkerMessage),
 }
 
-impl Default for MatrixState {
-    fn default() -> MatrixState {
-        thread_local! {
-            // A cell that cannot be read is left to the worker.
-            static CELLS: Rc<BTreeMap<CellKey, Rc<CompareCell>>> =
-                Rc::new(MAIN_TABLE.lines().filter_map(|line| serde_json::from_str(line).ok()).collect());
-        }
-        let entries = CELLS.with(Rc::clone);
-        MatrixState { entries, is_full: false, filter: String::new(), open: None, error: None }
-    }
-}
-
 impl MatrixState {
     /// Returns the rows that match the filter.
     pub fn rows(&self) -> Vec<Mechanism<'static>> {
-        self.all_rows().into_iter().filter(|row| self.matches(row)).collect()
-    }
-
-    /// Returns the failure modes that are shown.
-    pub fn columns(&self) -> &'static [FailureMode] {
-        if self.is_full { &FailureMode::ALL } else { &MAIN_FAILURE_MODES }
-    }
-
-    fn all_rows(&self) -> Vec<Mechanism<'static>> {
-        match self.is_full {
-            true => mechanisms(),
-            false => {
-                MAIN_MECHANISMS.iter().flat_map(|(name, _)| find_mechanisms(name).expect("built-in locks")).collect()
-            }
-        }
+        mechanisms().into_iter().filter(|row| self.matches(row)).collect()
     }
 
     /// Returns a row's cells, with `None` for those not yet evaluated.
     pub fn entries(&self, row: &Mechanism) -> Vec<Option<Rc<CompareCell>>> {
-        self.columns().iter().map(|failure_mode| self.entry(&self.shown_cell(row, *failure_mode)).cloned()).collect()
-    }
-
-    /// Returns the cell that a column shows. Independent masters have no failover, so in the small table one of them
-    /// goes down instead, as on the ladder.
-    pub fn shown_cell(&self, row: &Mechanism, column: FailureMode) -> CellKey {
-        let is_quorum = matches!(row.lock.requires, ServerRequirement::IndependentRedis { .. });
-        let is_replaced = !self.is_full && is_quorum && column == FailureMode::Failover;
-        (row.name(), if is_replaced { FailureMode::CrashServer } else { column })
+        FailureMode::ALL.iter().map(|failure_mode| self.entry(&(row.name(), *failure_mode)).cloned()).collect()
     }
 
     /// Returns a cell if it has been evaluated.
@@ -122,7 +57,7 @@ impl MatrixState {
     /// Explains the visible cells in which a version of the Redis lock does worse than the one before it.
     pub fn trade_offs(&self) -> Vec<Text> {
         let visible: Vec<String> = self.rows().iter().map(Mechanism::name).collect();
-        trade_offs(self.columns(), FailureMode::title, |name, failure_mode| {
+        trade_offs(&FailureMode::ALL, FailureMode::title, |name, failure_mode| {
             let name = visible.iter().find(|row| *row == name)?;
             Some(&self.entry(&(name.clone(), failure_mode))?.result.verdict)
         })
@@ -130,17 +65,17 @@ impl MatrixState {
 
     /// Returns the number of evaluated cells and the total.
     pub fn progress(&self) -> (usize, usize) {
-        let total = self.all_rows().len() * self.columns().len();
+        let total = mechanisms().len() * FailureMode::ALL.len();
         (total - self.missing().len(), total)
     }
 
     /// Returns the cells that remain to be evaluated, visible rows first.
     pub fn missing(&self) -> Vec<CellKey> {
-        let (visible, hidden): (Vec<_>, Vec<_>) = self.all_rows().into_iter().partition(|row| self.matches(row));
+        let (visible, hidden): (Vec<_>, Vec<_>) = mechanisms().into_iter().partition(|row| self.matches(row));
         let keys = visible
             .iter()
             .chain(&hidden)
-            .flat_map(|row| self.columns().iter().map(|failure_mode| self.shown_cell(row, *failure_mode)));
+            .flat_map(|row| FailureMode::ALL.iter().map(|failure_mode| (row.name(), *failure_mode)));
         keys.filter(|key| !self.entries.contains_key(key)).collect()
     }
 
@@ -158,24 +93,19 @@ impl MatrixState {
 }
 
 impl State {
-    /// Returns the description that replaces a row's name in the small table, for readers who do not know the locks.
-    pub fn row_label(&self, row: usize) -> Option<Label> {
-        let (_, label) = MAIN_MECHANISMS.get(row)?;
-        (!self.matrix.is_full).then_some(*label)
+    /// Returns the filter if a job should be running. The job restarts when that changes, so that it evaluates the
+    /// newly visible rows first.
+    pub fn matrix_job_key(&self) -> Option<String> {
+        let is_shown = self.view == View::Compare && self.matrix.is_shown;
+        let is_needed = is_shown && self.matrix.error.is_none() && !self.matrix.missing().is_empty();
+        is_needed.then(|| self.matrix.filter.clone())
     }
 
-    /// Returns `is_full` and the filter if a job should be running. The job restarts when either changes, so that it
-    /// evaluates the newly visible rows first.
-    pub fn matrix_job_key(&self) -> Option<(bool, String)> {
-        let is_needed = self.view == View::Compare && self.matrix.error.is_none() && !self.matrix.missing().is_empty();
-        is_needed.then(|| (self.matrix.is_full, self.matrix.filter.clone()))
-    }
-
-    pub(super) fn navigate_to_matrix(mut self, is_full: bool) -> State {
-        if !is_full {
+    pub(super) fn navigate_to_matrix(mut self, is_shown: bool) -> State {
+        if !is_shown {
             self.matrix.filter.clear();
         }
-        self.matrix.is_full = is_full;
+        self.matrix.is_shown = is_shown;
         State { view: View::Compare, playing: false, ..self }
     }
 

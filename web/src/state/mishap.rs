@@ -73,9 +73,10 @@ impl Mishap {
             Mishap::Pause => tr!(
                 "**Fencing repairs this** by rejecting the late write, at a price: the store must check every token."
             ),
-            Mishap::Failover => tr!(
-                "**Redlock avoids this**, at the price of five masters: four keep A's key. Fencing issues token 1 twice."
-            ),
+            Mishap::Failover => {
+                tr!("**Redlock avoids this**, at the price of five masters. Fencing issues token 1 twice, and fails \
+                 because its first `UPDATE` accepts an equal token.")
+            }
         }
     }
 }

@@ -2,8 +2,9 @@
 
 use locklab_core::i18n::Message;
 use locklab_core::msg;
+use locklab_core::view::{LadderRow, ResultMark};
 
-use self::Grade::{Fails, Lucky, Outage, Survives};
+use self::Grade::{Fails, Lucky, Survives};
 
 /// One way to protect the sale.
 #[derive(Clone, Copy, Debug)]
@@ -25,7 +26,7 @@ impl Rung {
             lock: "v1",
             name: msg!("v1"),
             commands: msg!("SETNX"),
-            record: [Fails, Fails, Outage, Survives, Outage, Fails],
+            record: [Fails, Fails, Survives, Survives, Survives, Fails],
         },
         Rung {
             lock: "v2",
@@ -75,10 +76,8 @@ impl Rung {
 /// How a row does under a mishap, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Grade {
-    /// The stock is right, and the shop kept selling.
+    /// The stock is right, and no order waits for ever.
     Survives,
-    /// The stock is right, but a holder that did no work kept others waiting for longer than a TTL.
-    Outage,
     /// The lock failed, and only the timing kept the stock right.
     Lucky,
     /// The shop oversold, or the lock is stuck.
@@ -86,11 +85,28 @@ pub enum Grade {
 }
 
 impl Grade {
+    /// Grades a run by its outcome alone, whichever mishap led to it.
+    pub fn of(row: &LadderRow) -> Grade {
+        match row.mark {
+            _ if row.is_harmed => Fails,
+            ResultMark::Failed | ResultMark::Risky | ResultMark::Unknown => Lucky,
+            ResultMark::Passed => Survives,
+        }
+    }
+
+    /// Returns the meaning of the symbol.
+    pub fn meaning(self) -> Message {
+        match self {
+            Survives => msg!("Not oversold"),
+            Lucky => msg!("Not oversold, by luck"),
+            Fails => msg!("Oversold, or locked for ever"),
+        }
+    }
+
     /// Returns the symbol and the CSS color class.
     pub fn style(self) -> (&'static str, &'static str) {
         match self {
             Survives => ("✓", "verdict-ok"),
-            Outage => ("○", "verdict-warning"),
             Lucky => ("!", "verdict-warning"),
             Fails => ("✕", "verdict-error"),
         }

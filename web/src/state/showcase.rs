@@ -2,6 +2,7 @@
 
 use locklab_core::checker::{Ending, Property, Report, check};
 use locklab_core::choices::Choices;
+use locklab_core::history::History;
 use locklab_core::i18n::Text;
 use locklab_core::scenario::{LockSetup, Scenario, set};
 use locklab_core::time::{Rounded, Span};
@@ -14,13 +15,14 @@ use super::{RunSource, State, View};
 
 const NAME: &str = "shop";
 
+/// The shop of the story, without its clients. The time limit leaves room for the longest mishap.
 const SHOP: &str = r#"title = "The last item"
 time_limit = "60s"
 
 [lock]
 kind  = "token-lua"
 ttl   = "10s"
-retry = "500ms"
+retry = "1s"
 
 [resource]
 kind    = "stock"
@@ -30,44 +32,75 @@ initial = 1
 /// The TTL in [`SHOP`].
 const TTL: Span = Span::from_secs(10);
 
+/// How long an order usually takes, between its read and its write.
+const ORDER: Span = Span::from_secs(3);
+
 /// What the ladder shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Showcase {
     /// What goes wrong.
     pub mishap: Mishap,
-    /// For how long, from 1 to [`Showcase::MAX_SECONDS`], or `None` for a crash.
-    pub seconds: Option<u64>,
+    /// For how long, which is one of [`Showcase::lengths`], or `None` for a crash.
+    pub length: Option<Span>,
 }
 
 impl Showcase {
-    /// The longest mishap.
-    pub const MAX_SECONDS: u64 = 20;
+    /// The distance between two lengths.
+    pub const STEP: Span = Span::from_millis(500);
 
-    /// Returns a mishap at a length that does harm.
+    /// The longest mishap.
+    pub const MAX_LENGTH: Span = Span::from_secs(20);
+
+    /// Returns a mishap at the length that it has in the story.
     pub fn new(mishap: Mishap) -> Showcase {
-        let seconds = match mishap {
+        let length = match mishap {
             Mishap::Crash | Mishap::CrashBetween => None,
-            Mishap::LateRelease => Some(9),
-            Mishap::SlowWork => Some(15),
-            Mishap::Pause => Some(13),
-            Mishap::Failover => Some(3),
+            Mishap::LateRelease => Some(Span::from_millis(9_500)),
+            Mishap::SlowWork => Some(Span::from_secs(17)),
+            Mishap::Pause => Some(Span::from_secs(15)),
+            Mishap::Failover => Some(Span::from_secs(3)),
         };
-        Showcase { mishap, seconds }
+        Showcase { mishap, length }
     }
 
-    /// Returns the route of the front page with this ladder. Adding `/LOCK` gives that of a row's timeline.
+    /// Returns the least length. Slow work is never faster than usual.
+    pub fn min_length(self) -> Span {
+        if self.mishap == Mishap::SlowWork { ORDER } else { Showcase::STEP }
+    }
+
+    /// Iterates over the positions of the slider.
+    pub fn lengths(self) -> impl Iterator<Item = Span> {
+        let [first, last] = [self.min_length(), Showcase::MAX_LENGTH].map(|length| length.0 / Showcase::STEP.0);
+        (first..=last).map(|steps| Span(steps * Showcase::STEP.0))
+    }
+
+    /// Changes the length, if the mishap has one, to the nearest to a number of seconds such as `9.5`.
+    pub fn with_seconds(self, seconds: &str) -> Showcase {
+        let Ok(wanted) = format!("{seconds}s").parse::<Span>() else { return self };
+        let nearest = self.lengths().min_by_key(|length| length.0.abs_diff(wanted.0));
+        Showcase { length: self.length.and(nearest), ..self }
+    }
+
+    /// Writes a length as [`Showcase::with_seconds`] reads it.
+    pub fn seconds(length: Span) -> String {
+        let tenths = length.micros() / 100_000;
+        format!("{}.{}", tenths / 10, tenths % 10).trim_end_matches(".0").to_owned()
+    }
+
+    /// Returns the route of the front page with this ladder. Adding `/LOCK` gives that of a lock's timeline.
     pub fn route(self) -> String {
-        format!("compare/{}/{}", Mishap::ALL[self.mishap as usize].1, self.seconds.unwrap_or(0))
+        let seconds = Showcase::seconds(self.length.unwrap_or(Span::ZERO));
+        format!("compare/{}/{seconds}", Mishap::ALL[self.mishap as usize].1)
     }
 
     /// Describes the situation, in Markdown.
     pub fn story(self) -> Text {
-        let time = Span::from_secs(self.seconds.unwrap_or(0));
+        let time = self.length.unwrap_or(Span::ZERO);
         match self.mishap {
             Mishap::Crash => tr!("**A** crashes while selling the last item. **B** wants it too."),
             Mishap::CrashBetween => tr!("**A** crashes after its first command. **B** wants the last item."),
             Mishap::LateRelease => {
-                tr!("**A** sells one of two items, and unlocks {time} late. **B** and **C** want one.", time)
+                tr!("**A** sells nothing, and unlocks {time} late. **B** and **C** want the last item.", time)
             }
             Mishap::SlowWork => tr!("**A** needs {time} to sell the last item. **B** wants it too.", time),
             Mishap::Pause => tr!("**A** freezes for {time} while selling the last item. **B** wants it too.", time),
@@ -84,19 +117,7 @@ impl Showcase {
         }
     }
 
-    /// Grades a row of this ladder.
-    pub fn grade(self, row: &LadderRow) -> Grade {
-        // To wait for a holder that is really working is what a lock is for.
-        let is_held_up = row.longest_wait > TTL && self.mishap != Mishap::SlowWork;
-        match row.mark {
-            _ if row.is_harmed => Grade::Fails,
-            ResultMark::Failed | ResultMark::Risky | ResultMark::Unknown => Grade::Lucky,
-            ResultMark::Passed if is_held_up => Grade::Outage,
-            ResultMark::Passed => Grade::Survives,
-        }
-    }
-
-    /// Runs every row. These runs are so short that they need no worker.
+    /// Runs every [`Rung`]. These runs are so short that they need no worker.
     pub fn ladder(self) -> Ladder {
         let row = |Rung { lock: name, .. }| {
             let scenario = self.scenario(name);
@@ -104,7 +125,10 @@ impl Showcase {
             let history = simulator::run(&scenario, &lock, Choices::defaults()).expect("every row can run").history;
             let report = check(&history);
             let mut row = LadderRow::new(name.to_owned(), &history, &report);
-            row.outcome = outcome(&report, &row, self.grade(&row));
+            if is_ordered_by_tokens(&history, &report) {
+                row.mark = ResultMark::Passed;
+            }
+            row.outcome = outcome(&report, &row);
             row
         };
         Ladder { rows: Rung::ALL.map(row).to_vec() }
@@ -114,13 +138,8 @@ impl Showcase {
         let lock = locks::lookup(lock).expect("a built-in lock");
         let has_lock = lock.guarantees.exclusion;
         let mut shop = SHOP.to_owned();
-        for (name, starts, work) in self.clients() {
-            let steps = if has_lock {
-                format!("work = '{work}s'")
-            } else {
-                format!("steps = ['lock', '{work}s', 'atomic', 'unlock']")
-            };
-            shop += &format!("[[client]]\nname = '{name}'\nstarts = '{starts}'\n{steps}\n");
+        for (name, starts, steps) in self.clients(has_lock) {
+            shop += &format!("[[client]]\nname = '{name}'\nstarts = '{starts}'\nsteps = ['lock', {steps}, 'unlock']\n");
         }
         let text = self.settings(has_lock).iter().fold(shop, |text, setting| set(&text, setting).expect("a known key"));
         let mut scenario = Scenario::parse(NAME, &text).expect("a valid scenario");
@@ -129,36 +148,40 @@ impl Showcase {
         Scenario { title: tr!("The last item"), ..scenario }
     }
 
-    /// Returns each client's name, start and seconds of work.
-    fn clients(self) -> Vec<(&'static str, &'static str, u64)> {
-        match self.mishap {
-            Mishap::Crash | Mishap::CrashBetween | Mishap::Pause => vec![("A", "0s", 3), ("B", "1s", 3)],
-            // A late release harms the next two clients.
-            Mishap::LateRelease => vec![("A", "0s", 3), ("B", "1s", 6), ("C", "11s", 3)],
-            Mishap::SlowWork => vec![("A", "0s", self.seconds.unwrap_or(0)), ("B", "500ms", 3)],
-            Mishap::Failover => vec![("A", "0s", 8), ("B", "3s", 3)],
-        }
+    /// Returns each client's name, its start, and its steps between the lock and the unlock.
+    fn clients(self, has_lock: bool) -> Vec<(&'static str, &'static str, String)> {
+        let sale = |order: Span| match has_lock {
+            true => format!("'1s', 'read', '{order}', 'write', '1s'"),
+            false => format!("'{order}', 'atomic', '1s'"),
+        };
+        let first = match self.mishap {
+            Mishap::LateRelease => "'1s', 'read', '2s'".to_owned(),
+            Mishap::SlowWork => sale(self.length.unwrap_or(ORDER)),
+            Mishap::Crash | Mishap::CrashBetween | Mishap::Pause | Mishap::Failover => sale(ORDER),
+        };
+        let mut clients = vec![("A", "0s", first), ("B", "2s", sale(ORDER))];
+        // A late release harms the next two clients.
+        clients.extend((self.mishap == Mishap::LateRelease).then(|| ("C", "11.6s", sale(ORDER))));
+        clients
     }
 
     /// Returns the changes to the shop. Without a lock, there is no release, and a crash hits the `UPDATE`.
     fn settings(self, has_lock: bool) -> Vec<String> {
-        let time = self.seconds.unwrap_or(0);
+        let time = self.length.unwrap_or(Span::ZERO);
         let fault = |fields: &str| format!("fault=[{{ {fields} }}]");
         let mut settings = match self.mishap {
-            Mishap::Crash if has_lock => vec![fault("crash = 'A', at = '2s'")],
+            Mishap::Crash if has_lock => vec![fault("crash = 'A', at = '3s'")],
             Mishap::CrashBetween if has_lock => vec![fault("crash = 'A', at = 'A.acquire-executed'")],
             Mishap::Crash | Mishap::CrashBetween => vec![fault("crash = 'A', at = 'A.write-sent'")],
-            Mishap::LateRelease if has_lock => vec![
-                "initial=2".to_owned(),
-                fault(&format!("delay = 'request', at = 'A.before-unlock', by = '{time}s'")),
-            ],
-            Mishap::LateRelease => vec!["initial=2".to_owned()],
-            Mishap::SlowWork => Vec::new(),
-            Mishap::Pause => vec![fault(&format!("pause = 'A', at = '2s', for = '{time}s'"))],
+            Mishap::LateRelease if has_lock => {
+                vec![fault(&format!("delay = 'request', at = 'A.before-unlock', by = '{time}'"))]
+            }
+            Mishap::LateRelease | Mishap::SlowWork => Vec::new(),
+            Mishap::Pause => vec![fault(&format!("pause = 'A', at = '2.5s', for = '{time}'"))],
             Mishap::Failover => vec![
                 "servers.redis=replicated".to_owned(),
-                format!("lag={time}s"),
-                fault("failover = 'replica-1', at = '2.5s'"),
+                format!("lag={time}"),
+                fault("failover = 'replica-1', at = '1.5s'"),
             ],
         };
         if !has_lock {
@@ -168,14 +191,24 @@ impl Showcase {
     }
 }
 
+/// Returns whether the stock is right under rising tokens that the store checks. That is no luck, even if no write was
+/// rejected: a late write is accepted only until the next holder stores its token, and that holder then reads it.
+fn is_ordered_by_tokens(history: &History, report: &Report) -> bool {
+    matches!(report.ending(), Ending::IntactByLuck | Ending::LockFailed)
+        && history.header.checks_tokens()
+        && !report.verdict(Property::FencingMonotonic).is_violated()
+}
+
 /// Says what happened to the last item.
-fn outcome(report: &Report, row: &LadderRow, grade: Grade) -> Text {
-    match report.ending() {
-        Ending::Corrupted if report.verdict(Property::NoOversell).is_violated() => tr!("Oversold"),
-        Ending::Blocked => tr!("Locked for ever"),
-        _ if grade == Grade::Outage => tr!("Stalled for {time}", time = Rounded(row.longest_wait)),
-        Ending::LockFailed | Ending::IntactByLuck | Ending::GuardedInDoubt => tr!("Not oversold, by luck"),
-        Ending::Guarded | Ending::Clean | Ending::Uncontended => tr!("Not oversold"),
+fn outcome(report: &Report, row: &LadderRow) -> Text {
+    match (Grade::of(row), report.ending()) {
+        (Grade::Survives, _) if row.longest_wait > TTL => {
+            tr!("Not oversold, but a wait of {time}", time = Rounded(row.longest_wait))
+        }
+        (Grade::Survives, _) => Grade::Survives.meaning().text(),
+        (_, Ending::Corrupted) if report.verdict(Property::NoOversell).is_violated() => tr!("Oversold"),
+        (_, Ending::Blocked) => tr!("Locked for ever"),
+        (_, Ending::LockFailed | Ending::IntactByLuck | Ending::GuardedInDoubt) => Grade::Lucky.meaning().text(),
         _ => row.outcome.clone(),
     }
 }
@@ -186,10 +219,7 @@ impl State {
         let mut parts = path.split('/');
         let name = parts.next();
         if let Some((mishap, ..)) = Mishap::ALL.into_iter().find(|(_, known, _)| Some(*known) == name) {
-            let linked = parts.next().and_then(|seconds| seconds.parse().ok());
-            let seconds =
-                Showcase::new(mishap).seconds.map(|usual| linked.unwrap_or(usual).clamp(1, Showcase::MAX_SECONDS));
-            self.showcase = Showcase { mishap, seconds };
+            self.showcase = Showcase::new(mishap).with_seconds(parts.next().unwrap_or_default());
         }
         match parts.next().filter(|lock| Rung::ALL.iter().any(|rung| rung.lock == *lock)) {
             Some(lock) => {

@@ -30,7 +30,7 @@ pub enum View {
     Embed,
     /// The course.
     Lessons,
-    /// The front page: the ladder, and the table of locks by failure mode.
+    /// The front page: the ladder, or the matrix of locks by failure mode.
     Compare,
     /// The review of one lock.
     Review,
@@ -118,7 +118,7 @@ impl State {
             View::Review => Some(format!("review{}", self.review.route())),
             View::Lessons | View::Game => Some(self.lessons_route()),
             View::Design => self.design_link().or(Some("design".to_owned())),
-            View::Compare => Some(if self.matrix.is_full { "compare/all".to_owned() } else { self.showcase.route() }),
+            View::Compare => Some(if self.matrix.is_shown { "compare/all".to_owned() } else { self.showcase.route() }),
         }
     }
 

@@ -1,69 +1,61 @@
 use expect_test::expect;
-use locklab_core::compare::{CellVerdict, FailureMode};
+use locklab_core::compare::{CellVerdict, FailureMode, find_mechanisms};
 use locklab_core::i18n::Language;
-use locklab_core::view::{Ladder, ResultMark};
-use locklab_web::{Action, Grade, Mishap, Rung, Showcase, State};
+use locklab_core::view::{Ladder, LadderRow};
+use locklab_web::worker::{JobRequest, WorkerMessage};
+use locklab_web::{Action, Deck, Grade, Mishap, Rung, Runner, STORY, Showcase, State};
+
+use crate::worker::run_job;
 
 #[test]
-fn each_version_repairs_one_mishap() {
+fn each_version_repairs_one_mishap_and_equal_runs_share_a_row() {
     let mut table = String::new();
     for (mishap, name, _) in Mishap::ALL {
         table += &format!("{name}\n");
-        for row in Showcase::new(mishap).ladder().rows {
-            table +=
-                &format!("  {} {} {}\n", row.name, Showcase::new(mishap).grade(&row).style().0, row.outcome.english());
+        let ladder = Showcase::new(mishap).ladder();
+        for group in ladder.equal_runs() {
+            let names = Vec::from_iter(group.iter().map(|index| Rung::ALL[*index].lock)).join(", ");
+            let row = &ladder.rows[group[0]];
+            table += &format!("  {names} {} {}\n", Grade::of(row).style().0, row.outcome.english());
         }
     }
     expect![[r#"
         crash
           v1 ✕ Locked for ever
-          v2 ✓ Not oversold
-          v3 ✓ Not oversold
-          v4 ✓ Not oversold
+          v2, v3, v4, redlock ✓ Not oversold
           v5 ✓ Not oversold
-          redlock ✓ Not oversold
           fenced ✓ Not oversold
           none ✓ Not oversold
         crash-between
-          v1 ✕ Locked for ever
-          v2 ✕ Locked for ever
+          v1, v2 ✕ Locked for ever
           v3 ✓ Not oversold
-          v4 ✓ Not oversold
+          v4, redlock ✓ Not oversold
           v5 ✓ Not oversold
-          redlock ✓ Not oversold
           fenced ✓ Not oversold
           none ✓ Not oversold
         late-release
-          v1 ○ Stalled for 11s
-          v2 ✕ Oversold
-          v3 ✕ Oversold
+          v1 ✓ Not oversold, but a wait of 16s
+          v2, v3 ✕ Oversold
           v4 ✓ Not oversold
           v5 ✓ Not oversold
           redlock ✓ Not oversold
           fenced ✓ Not oversold
           none ✓ Not oversold
         slow-work
-          v1 ✓ Not oversold
-          v2 ✕ Oversold
-          v3 ✕ Oversold
-          v4 ✕ Oversold
-          v5 ✓ Not oversold
-          redlock ✕ Oversold
+          v1 ✓ Not oversold, but a wait of 17s
+          v2, v3, v4, redlock ✕ Oversold
+          v5 ✓ Not oversold, but a wait of 17s
           fenced ✓ Not oversold
           none ✓ Not oversold
         pause
-          v1 ○ Stalled for 14s
-          v2 ✕ Oversold
-          v3 ✕ Oversold
-          v4 ✕ Oversold
+          v1 ✓ Not oversold, but a wait of 17s
+          v2, v3, v4, redlock ✕ Oversold
           v5 ✕ Oversold
-          redlock ✕ Oversold
           fenced ✓ Not oversold
           none ✓ Not oversold
         failover
           v1 ✕ Oversold
-          v2 ✕ Oversold
-          v3 ✕ Oversold
+          v2, v3 ✕ Oversold
           v4 ✕ Oversold
           v5 ✕ Oversold
           redlock ✓ Not oversold
@@ -77,12 +69,18 @@ fn each_version_repairs_one_mishap() {
 fn every_row_opens_a_timeline_with_its_result() {
     let start = State::new(Language::English);
     for (mishap, ..) in Mishap::ALL {
-        for length in [1, 7, 8, 10, Showcase::MAX_SECONDS] {
-            let showcase = Showcase { mishap, seconds: Showcase::new(mishap).seconds.and(Some(length)) };
+        for length in ["1", "7", "8", "9.5", "20"] {
+            let showcase = Showcase::new(mishap).with_seconds(length);
             for row in showcase.ladder().rows {
                 let opened = start.apply(Action::Navigate(format!("{}/{}", showcase.route(), row.name)));
                 assert_eq!((&opened.error, &opened.work), (&None, &None));
-                assert_eq!(ResultMark::from(opened.loaded.run().unwrap().report.ending()), row.mark, "{showcase:?}");
+                let run = opened.loaded.run().unwrap();
+                let shown = LadderRow::new(row.name.clone(), &run.history, &run.report);
+                assert_eq!(shown.is_harmed, row.is_harmed, "{showcase:?}");
+                // Only the ladder gives fencing the credit for a late write that it did not have to reject.
+                assert!(shown.mark == row.mark || run.history.header.checks_tokens(), "{showcase:?}");
+                let strips = Ladder { rows: vec![shown, row] }.strips(Language::English, 700);
+                assert_eq!(strips[0], strips[1], "{showcase:?}");
             }
         }
     }
@@ -92,14 +90,14 @@ fn every_row_opens_a_timeline_with_its_result() {
 fn at_every_length_the_pictures_and_the_words_agree_with_the_runs() {
     for (mishap, ..) in Mishap::ALL {
         let mut lengths: Vec<_> =
-            (1..=Showcase::MAX_SECONDS).map(|n| Showcase::new(mishap).seconds.and(Some(n))).collect();
+            Showcase::new(mishap).lengths().map(|length| Showcase::new(mishap).length.and(Some(length))).collect();
         lengths.dedup();
         let repair = Rung::ALL.iter().position(|rung| rung.lock == mishap.repaired_by()).unwrap();
         let name = Rung::ALL[repair].name.in_language(Language::English);
         let mut worst = Rung::ALL.map(|_| Grade::Survives);
-        for showcase in lengths.into_iter().map(|seconds| Showcase { mishap, seconds }) {
+        for showcase in lengths.into_iter().map(|length| Showcase { mishap, length }) {
             let ladder = showcase.ladder();
-            let grades: Vec<Grade> = ladder.rows.iter().map(|row| showcase.grade(row)).collect();
+            let grades: Vec<Grade> = ladder.rows.iter().map(Grade::of).collect();
             let names_the_repair = showcase.conclusion(&ladder).english().starts_with(&format!("**{name} "));
             assert_eq!(names_the_repair, grades.iter().any(|grade| *grade >= Grade::Lucky), "{showcase:?}");
             assert!(!names_the_repair || grades[repair - 1] >= Grade::Lucky, "{showcase:?}");
@@ -117,9 +115,10 @@ fn at_every_length_the_pictures_and_the_words_agree_with_the_runs() {
 fn assert_pictures_show_results(showcase: Showcase, ladder: &Ladder) {
     let strips = ladder.strips(Language::English, 350);
     for (row, strip) in ladder.rows.iter().zip(&strips) {
-        let (grade, context) = (showcase.grade(row), format!("{showcase:?}, {}", row.name));
+        let (grade, context) = (Grade::of(row), format!("{showcase:?}, {}", row.name));
         assert_eq!(strip.contains("broken"), grade == Grade::Fails, "{context}");
         assert_eq!(strip.contains(" sold of ") || strip.contains("for ever"), grade == Grade::Fails, "{context}");
+        assert!(!strip.contains("old token") || grade == Grade::Survives, "a rejection is a success: {context}");
         for (other, other_strip) in ladder.rows.iter().zip(&strips) {
             assert!(row.outcome == other.outcome || strip != other_strip, "{context} looks like {}", other.name);
         }
@@ -134,6 +133,7 @@ fn a_row_names_its_cause() {
         (Mishap::LateRelease, "v4", "leaves B&#39;s key alone"),
         (Mishap::SlowWork, "v4", ">expires<"),
         (Mishap::SlowWork, "v5", ">renewed<"),
+        (Mishap::Pause, "v4", ">sells<"),
         (Mishap::Pause, "fenced", "refused: old token"),
         (Mishap::Failover, "fenced", "B · token 1"),
         (Mishap::Failover, "redlock", "1 of 5 nodes"),
@@ -145,18 +145,41 @@ fn a_row_names_its_cause() {
 }
 
 #[test]
-fn the_ladder_agrees_with_the_table_below_it() {
-    let table = State::new(Language::English).matrix;
-    for rung in Rung::ALL {
-        let lock = locklab_core::locks::find(rung.lock).unwrap();
-        let row = table.rows().into_iter().find(|row| row.lock.name == lock.name).unwrap();
-        let cells = table.entries(&row).into_iter().flatten().filter(|cell| cell.fault != FailureMode::Reset);
-        let grades = cells.map(|cell| match cell.result.verdict {
-            CellVerdict::Safe => Grade::Survives,
-            CellVerdict::NotApplicable { .. } if !lock.guarantees.exclusion => Grade::Survives,
-            CellVerdict::Unavailable => Grade::Outage,
+fn the_ladder_has_the_shop_and_the_faults_of_the_story() {
+    for (mishap, lock, part) in [
+        (Mishap::Crash, "v1", "v1"),
+        (Mishap::LateRelease, "v3", "v3"),
+        (Mishap::SlowWork, "v4", "v4"),
+        (Mishap::Pause, "v5", "v5"),
+        (Mishap::Failover, "v4", "failover"),
+    ] {
+        let part = STORY.iter().find(|it| it.stem == part).expect(part);
+        let deck = Deck::of_lesson(part, &mut Runner::default()).unwrap();
+        let runs = Vec::from_iter(deck.runs());
+        let opened = crate::open(&format!("{}/{lock}", Showcase::new(mishap).route()));
+        let [story, ladder] = [&runs.last().unwrap()[0].loaded.scenario, &opened.loaded.scenario]
+            .map(|it| (&it.clients, &it.resources, &it.faults, &it.servers, it.lock.ttl, &it.lock.retry));
+        assert_eq!(ladder, story, "{mishap:?}");
+    }
+}
+
+#[test]
+fn the_scoreboard_agrees_with_the_full_matrix() {
+    use FailureMode::{CrashHolding, CrashMidCall, CrashServer, DelayRelease, Failover, LongWork, Pause};
+    let rows = ["v1", "v2", "v3", "v4", "v5", "redlock", "fenced+fencing", "none+atomic"];
+    for (rung, name) in Rung::ALL.into_iter().zip(rows) {
+        let row = find_mechanisms(name).unwrap()[0];
+        let failover = if name == "redlock" { CrashServer } else { Failover };
+        let keys = [CrashHolding, CrashMidCall, DelayRelease, LongWork, Pause, failover].map(|mode| (row.name(), mode));
+        let cells = run_job(&JobRequest::Compare(keys.to_vec())).into_iter().flat_map(|message| match message {
+            WorkerMessage::Cells(cells) => cells,
+            other => panic!("{other:?}"),
+        });
+        let grades = cells.map(|(_, cell)| match cell.result.verdict {
+            CellVerdict::Safe | CellVerdict::Unavailable => Grade::Survives,
+            CellVerdict::NotApplicable { .. } if !row.lock.guarantees.exclusion => Grade::Survives,
             _ => Grade::Fails,
         });
-        assert_eq!(grades.collect::<Vec<_>>(), rung.record, "{}", rung.lock);
+        assert_eq!(grades.collect::<Vec<_>>(), rung.record, "{name}");
     }
 }

@@ -97,11 +97,17 @@ fn search_and_matrix_pass_axe() -> anyhow::Result<()> {
                 if language == Language::Chinese {
                     page.browser().set_width(360).await?;
                 }
-                for (route, selector) in
-                    [("timeline", ".verdict"), ("compare", ".matrix-card td.cell-safe, .matrix-card td.cell-corrupted")]
-                {
+                for (route, selector) in [
+                    ("timeline", ".verdict"),
+                    ("compare", ".scoreboard"),
+                    ("compare/all", ".matrix-card td.cell-safe, .matrix-card td.cell-corrupted"),
+                ] {
                     page.goto("about:blank").await?;
                     page.open(&format!("?lang={}#{route}", language.tag())).await?;
+                    if route == "compare/all" {
+                        // A few rows are enough, and those that match the filter are computed first.
+                        page.element("input.filter").await?.send_keys("token-lua").await?;
+                    }
                     page.query(By::Css(selector)).first().await?;
                     if route == "timeline" {
                         page.select_scenario("expiry/short-pause").await?;

@@ -246,7 +246,7 @@ fn an_invalid_draft_survives_navigation_and_undo() -> anyhow::Result<()> {
         page.show_panel("editor").await?;
         page.element("textarea.toml").await?.send_keys("\nnonsense = 1").await?;
         page.click(".views a[href='#compare']").await?;
-        page.query(By::Css(".matrix-card")).first().await?;
+        page.query(By::Css(".scoreboard")).first().await?;
         page.click(".views a[href='#timeline']").await?;
         page.query(By::Css("textarea.toml")).first().await?;
         assert!(has_draft().await?, "switching views discarded the draft");

@@ -11,19 +11,19 @@ fn a_first_visitor_sees_a_lock_fail_without_a_click() -> anyhow::Result<()> {
             page.browser().emulate(appearance).await?;
             page.open(&format!("?lang={}#", appearance.language.tag())).await?;
             let expected = if appearance.language == Language::English { "Oversold" } else { "超卖" };
-            assert!(page.text_of(".rung.verdict-error[data-lock=v5]").await?.contains(expected));
+            assert!(page.text_of(".rung.verdict-error:has([data-lock=v5])").await?.contains(expected));
             for mishap in page.find_all(By::Css("[data-mishap]")).await? {
                 mishap.click().await?;
-                ensure_in_viewport(page, &["h1", ".ladder-repair", "[data-lock=v2]"], &appearance.name()).await?;
+                ensure_in_viewport(page, &["h1", ".about", ".ladder-repair", "[data-lock=v2]"], &appearance.name())
+                    .await?;
                 if appearance.size != Size::Phone {
                     ensure_in_viewport(page, &["[data-lock=none]"], &appearance.name()).await?;
                 }
             }
             page.ensure_no_overflow().await?;
-            if appearance.size == Size::Phone {
-                page.element(".matrix-card tbody tr").await?.scroll_into_view().await?;
-                ensure_in_viewport(page, &[".matrix-card tbody tr"], "a whole row of the table").await?;
-            }
+            page.element(".scoreboard table").await?.scroll_into_view().await?;
+            ensure_in_viewport(page, &[".scoreboard table"], &appearance.name()).await?;
+            page.execute("scrollTo(0, 0)", vec![]).await?;
         }
         page.ensure_clean_console().await
     })
@@ -34,11 +34,32 @@ fn the_slider_changes_the_ladder_and_a_row_opens_its_timeline() -> anyhow::Resul
     visit(Appearance::default(), async |page| {
         page.open("#compare").await?;
         page.element(".story input").await?.send_keys("\u{e011}").await?;
-        page.click(".rung.verdict-ok[data-lock=v5]").await?;
+        page.click(".rung.verdict-ok [data-lock=v5]").await?;
         page.element(".workbench:has(.verdict-ok) [name=lock][data-value=watchdog]").await?;
         page.click(".guides").await?;
         page.click(".guide a[href='guide-docs-page.html']").await?;
         page.element("#the-web-page").await?;
+        page.ensure_clean_console().await
+    })
+}
+
+#[test]
+fn equal_runs_share_a_row_and_one_scoreboard_leads_to_the_matrix() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        page.open("#compare").await?;
+        assert!(page.text_of(".about").await?.starts_with("Locklab is a simulator"));
+        page.element(".rung:has([data-lock=v2]):has([data-lock=v3]):has([data-lock=v4])").await?;
+        for mishap in ["slow-work", "pause"] {
+            page.click(&format!("[data-mishap={mishap}]")).await?;
+            page.element(&format!("[data-mishap={mishap}][aria-pressed=true]")).await?;
+            assert_eq!(page.find_all(By::Css(".rung [data-lock]")).await?.len(), 8);
+            assert!(page.text_of(".rung.verdict-ok:has([data-lock=v1]) strong").await?.contains("a wait of"));
+            page.element(".rung.verdict-ok [data-lock=fenced]").await?;
+        }
+        assert_eq!(page.text_of(".story label b").await?, "15 s");
+        assert_eq!(page.find_all(By::Css("table")).await?.len(), 1);
+        page.click(".scoreboard a").await?;
+        page.element(".matrix-card").await?;
         page.ensure_clean_console().await
     })
 }

@@ -67,14 +67,3 @@ fn cell_details_do_not_cover_other_rows() -> anyhow::Result<()> {
     }
     Ok(())
 }
-
-#[test]
-fn the_small_table_fits_one_screen_with_a_word_in_each_cell() -> anyhow::Result<()> {
-    visit(Appearance::default(), async |page| {
-        page.open("#compare").await?;
-        page.element(".matrix-card table").await?.scroll_into_view().await?;
-        assert_eq!(page.find_all(By::Css(".cell-word")).await?.len(), 63);
-        assert!(page.text_of("[data-cell=token-lua-pause] .cell-word").await?.contains("unsafe"));
-        crate::workbench::ensure_in_viewport(page, &[".matrix-card table"], "the small table").await
-    })
-}

@@ -30,7 +30,7 @@ fn the_title_follows_the_view() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         assert_eq!(page.title().await?, "GC pause longer than the lease · Locklab");
         page.click(".views a[href='#compare']").await?;
-        page.query(By::Css(".matrix-card")).first().await?;
+        page.query(By::Css(".scoreboard")).first().await?;
         assert_eq!(page.title().await?, "Compare · Locklab");
         page.ensure_clean_console().await
     })

@@ -1,17 +1,16 @@
-//! The front page: the ladder, and below it the table of locks and failure modes.
+//! The full matrix of locks and failure modes.
 
 mod detail;
 mod row;
 
 use locklab_core::compare::{FailureMode, Timing, counter_note, failover_note, workload_note};
-use locklab_core::i18n::{Language, Text};
+use locklab_core::i18n::Language;
 use locklab_core::tr;
-use yew::{Callback, Html, InputEvent, KeyboardEvent, classes, html};
+use yew::{Callback, Html, InputEvent, KeyboardEvent, html};
 
 use self::row::{Row, cell_id};
 use super::notice::error_message;
 use super::prose::with_code;
-use super::showcase::{ShowcaseView, doors};
 use crate::browser;
 use crate::messages::messages;
 use crate::state::{Action, MatrixAction, State};
@@ -33,35 +32,20 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
         })
     };
     let rows = matrix.rows();
-    let is_brief = !matrix.is_full;
-    // `counter_note` says where fencing tokens come from. In the small table, the labels say that.
-    let needs_counter_note = !is_brief && rows.iter().any(|row| row.fencing_counter().is_some());
+    let needs_counter_note = rows.iter().any(|row| row.fencing_counter().is_some());
     let notes = matrix
         .trade_offs()
         .into_iter()
-        .chain(is_brief.then(redlock_note))
         .chain(needs_counter_note.then(counter_note))
         .chain([workload_note(Timing::default()), failover_note(Timing::default())]);
     html! {
-        <main key="matrix" class={classes!("matrix", is_brief.then_some("is-brief"))}>
-            if is_brief {
-                <ShowcaseView {language} showcase={state.showcase} {dispatch} />
-                { doors(language) }
-            }
+        <main key="matrix" class="matrix">
             <section class="intro">
                 <h2>{ messages.matrix_title }</h2>
-                <p class="question">{ if is_brief { messages.table_intro } else { messages.matrix_intro } }</p>
+                <p class="question">{ messages.matrix_intro }</p>
                 <p class="matrix-toolbar">
-                    <span class="segmented">
-                        <a href="#compare" aria-current={(!matrix.is_full).then_some("true")}>{ messages.main_locks }</a>
-                        <a href="#compare/all" aria-current={matrix.is_full.then_some("true")}>
-                            { messages.full_matrix }
-                        </a>
-                    </span>
-                    if matrix.is_full {
-                        <input type="search" class="filter" aria-label={messages.filter} value={matrix.filter.clone()}
-                            placeholder={messages.filter_hint} oninput={filter} />
-                    }
+                    <input type="search" class="filter" aria-label={messages.filter} value={matrix.filter.clone()}
+                        placeholder={messages.filter_hint} oninput={filter} />
                     <span class="muted">{ messages.click_for_counts }</span>
                     if done < total {
                         <label class="matrix-progress">
@@ -74,7 +58,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                     <div class="errors" role="alert">{ error_message(error, language) }</div>
                 }
             </section>
-            { legend(is_brief, language) }
+            { legend(language) }
             <section class="card matrix-card">
                 if rows.is_empty() {
                     <p>{ messages.no_rows }</p>
@@ -82,15 +66,14 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                     <div class="scroll" role="region" tabindex="0" aria-label={messages.matrix_title}
                         onkeydown={on_arrow_key()}>
                         <table>
-                            { table_header(language, matrix.columns()) }
+                            { table_header(language) }
                             <tbody>
                                 { for rows.iter().enumerate().map(|(index, mechanism)| {
                                     let name = mechanism.name();
                                     let open = matrix.open.as_ref().filter(|(row, _)| *row == name);
                                     html! {
-                                        <Row key={name} {language} mechanism={*mechanism} {index} columns={matrix.columns()}
-                                            {is_brief} entries={matrix.entries(mechanism)}
-                                            label={state.row_label(index).map(|label| label.in_language(language))}
+                                        <Row key={name} {language} mechanism={*mechanism} {index}
+                                            entries={matrix.entries(mechanism)}
                                             open={open.cloned()} dispatch={dispatch.clone()} />
                                     }
                                 }) }
@@ -107,16 +90,12 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     }
 }
 
-fn redlock_note() -> Text {
-    tr!("Redlock has no replicas, so one of its masters goes down instead. It is unsafe if they restart without data.")
-}
-
-fn table_header(language: Language, columns: &[FailureMode]) -> Html {
+fn table_header(language: Language) -> Html {
     html! {
         <thead>
             <tr>
                 <th scope="col" class="corner">{ messages(language).mechanism }</th>
-                { for columns.iter().map(|failure_mode| html! {
+                { for FailureMode::ALL.iter().map(|failure_mode| html! {
                     <th scope="col" class="failure-mode">
                         <span>{ failure_mode.title().in_language(language) }</span>
                     </th>
@@ -126,20 +105,20 @@ fn table_header(language: Language, columns: &[FailureMode]) -> Html {
     }
 }
 
-fn legend(is_brief: bool, language: Language) -> Html {
+fn legend(language: Language) -> Html {
     let messages = messages(language);
-    let brief = [
-        ("✓", messages.legend_brief_safe),
-        ("✕", messages.legend_brief_corrupted),
+    let symbols = [
+        ("✓", messages.legend_safe),
+        ("✕", messages.legend_corrupted),
         ("■", messages.legend_stuck),
         ("○", messages.legend_unavailable),
         ("–", messages.legend_not_applicable),
+        ("*", messages.legend_overlap),
+        ("≤", messages.legend_threshold),
     ];
-    let full = [("*", messages.legend_overlap), ("≤", messages.legend_threshold)];
-    let symbols = brief.iter().chain(full.iter().filter(|_| !is_brief));
     html! {
         <dl class="matrix-legend">
-            { for symbols.map(|&(symbol, meaning)| html! { <div><dt>{ symbol }</dt><dd>{ meaning }</dd></div> }) }
+            { for symbols.map(|(symbol, meaning)| html! { <div><dt>{ symbol }</dt><dd>{ meaning }</dd></div> }) }
         </dl>
     }
 }

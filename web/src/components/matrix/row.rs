@@ -5,8 +5,8 @@
 use std::rc::Rc;
 
 use locklab_core::api::compare::CompareCell;
-use locklab_core::compare::{CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism};
-use locklab_core::i18n::{Language, Localize, Text};
+use locklab_core::compare::{CellResult, CellVerdict, FailureMode, Mechanism};
+use locklab_core::i18n::{Language, Localize};
 use locklab_core::tr;
 use yew::{Callback, Html, Properties, component, html};
 
@@ -20,13 +20,8 @@ use crate::worker::CellKey;
 pub struct RowProperties {
     pub language: Language,
     pub mechanism: Mechanism<'static>,
-    /// Shown in place of the mechanism's title.
-    pub label: Option<&'static str>,
-    /// Whether a cell shows only its verdict, without thresholds.
-    pub is_brief: bool,
     /// Index among the visible rows.
     pub index: usize,
-    pub columns: &'static [FailureMode],
     /// One entry per failure mode. `None` if not yet computed.
     pub entries: Vec<Option<Rc<CompareCell>>>,
     /// The cell whose details are shown below the row.
@@ -36,24 +31,22 @@ pub struct RowProperties {
 
 #[component]
 pub fn Row(properties: &RowProperties) -> Html {
-    let RowProperties { language, mechanism, columns, entries, open, dispatch, .. } = properties;
+    let RowProperties { language, mechanism, entries, open, dispatch, .. } = properties;
     let expanded = open.as_ref().and_then(|open| {
-        let index = columns.iter().position(|failure_mode| *failure_mode == open.1)?;
+        let index = FailureMode::ALL.iter().position(|failure_mode| *failure_mode == open.1)?;
         Some((open, entries.get(index)?.as_ref()?))
     });
-    // A label already says where the fencing tokens come from.
-    let counter_service = if properties.label.is_none() { mechanism.fencing_counter() } else { None };
     html! {
         <>
         <tr>
             <th scope="row">
                 { lock_version(&mechanism.lock.name) }
                 { title(properties) }
-                if let Some(service) = counter_service {
+                if let Some(service) = mechanism.fencing_counter() {
                     <small>{ tr!("counter kept in {service}", service).in_language(*language) }</small>
                 }
             </th>
-            { for columns.iter().zip(entries).enumerate().map(|(column, (failure_mode, entry))| match entry {
+            { for FailureMode::ALL.iter().zip(entries).enumerate().map(|(column, (failure_mode, entry))| match entry {
                 Some(entry) => cell(properties, column, *failure_mode, entry),
                 None => html! {
                     <td class="pending"><span class="visually-hidden">{ messages(*language).pending }</span></td>
@@ -62,7 +55,7 @@ pub fn Row(properties: &RowProperties) -> Html {
         </tr>
         if let Some((open, entry)) = expanded {
             <tr>
-                <td class="detail-row" colspan={(columns.len() + 1).to_string()}>
+                <td class="detail-row" colspan={(FailureMode::ALL.len() + 1).to_string()}>
                     <Detail language={*language} title={title(properties)} open={open.clone()} entry={entry.clone()}
                         dispatch={dispatch.clone()} />
                 </td>
@@ -77,12 +70,12 @@ pub fn cell_id(row: usize, column: usize) -> String {
     format!("cell-{row}-{column}")
 }
 
-fn title(RowProperties { language, mechanism, label, .. }: &RowProperties) -> String {
-    label.map_or_else(|| mechanism.title().localize(*language), str::to_owned)
+fn title(RowProperties { language, mechanism, .. }: &RowProperties) -> String {
+    mechanism.title().localize(*language)
 }
 
 fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, entry: &CompareCell) -> Html {
-    let RowProperties { language, mechanism, is_brief, index, open, dispatch, .. } = properties;
+    let RowProperties { language, mechanism, index, open, dispatch, .. } = properties;
     let result = &entry.result;
     let name = mechanism.name();
     let summary = match result.threshold {
@@ -93,7 +86,6 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
     };
     let (column_title, summary) = (entry.fault.title().localize(*language), summary.localize(*language));
     let key = (name.clone(), failure_mode);
-    let shown_threshold = if *is_brief { None } else { result.threshold };
     html! {
         <td class={format!("cell-{}", result.verdict.name())}>
             <button type="button" id={cell_id(*index, column)} data-cell={format!("{name}-{failure_mode}")}
@@ -103,11 +95,8 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
                 aria-pressed={open.as_ref().is_some_and(|open| open.1 == failure_mode).to_string()}
                 onclick={dispatch.reform(move |_| Action::Matrix(MatrixAction::ToggleDetails(Some(key.clone()))))}>
                 <span aria-hidden="true">
-                    <span class="cell-word">{ verdict_text(result, *is_brief, *language) }</span>
-                    if let Some(remark) = remark(entry, failure_mode).filter(|_| *is_brief) {
-                        <small>{ remark.localize(*language) }</small>
-                    }
-                    if let Some(threshold) = shown_threshold {
+                    <span class="cell-word">{ verdict_text(result, *language) }</span>
+                    if let Some(threshold) = result.threshold {
                         <small class="cell-threshold">
                             { tr!("ok ≤ {span}", span = threshold.safe).in_language(*language) }
                         </small>
@@ -119,18 +108,8 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
     }
 }
 
-/// Says why a cell was not tested with the fault of its `column`.
-fn remark(entry: &CompareCell, column: FailureMode) -> Option<Text> {
-    match entry.result.verdict {
-        CellVerdict::NotApplicable { reason: Inapplicable::NoLock | Inapplicable::NoServer } => {
-            Some(tr!("no lock to break"))
-        }
-        _ => (entry.fault != column).then(|| tr!("one master goes down")),
-    }
-}
-
-/// Returns a verdict's symbol and name. Unless `is_brief`, an asterisk is added if critical sections overlapped.
-fn verdict_text(result: &CellResult, is_brief: bool, language: Language) -> Html {
+/// Returns a verdict's symbol and name. An asterisk is added if critical sections overlapped.
+fn verdict_text(result: &CellResult, language: Language) -> Html {
     let symbol = match result.verdict {
         CellVerdict::Safe => "✓",
         CellVerdict::Corrupted | CellVerdict::HalfDone => "✕",
@@ -139,6 +118,6 @@ fn verdict_text(result: &CellResult, is_brief: bool, language: Language) -> Html
         CellVerdict::NotTested { .. } | CellVerdict::Unknown => "?",
         CellVerdict::NotApplicable { .. } => "–",
     };
-    let overlap = (result.overlapped > 0 && !is_brief).then_some("*");
+    let overlap = (result.overlapped > 0).then_some("*");
     html! { <>{ symbol }<span>{ " " }{ result.verdict.title().localize(language) }</span>{ overlap }</> }
 }

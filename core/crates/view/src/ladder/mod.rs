@@ -25,6 +25,9 @@ use self::sketch::Item;
 use self::strip::Segment;
 use crate::{BarKind, Highlight};
 
+/// Two times look the same if the axis is at least this many times as long as their distance.
+const RESOLUTION: u64 = 200;
+
 /// The runs of one scenario with several locks.
 #[derive(Clone, Debug, Default)]
 pub struct Ladder {
@@ -88,9 +91,37 @@ impl LadderRow {
             is_overlap_a_violation: false,
         }
     }
+
+    fn looks_like(&self, other: &LadderRow, tolerance: Span) -> bool {
+        let is_close = |left: Time, right: Time| left.0.abs_diff(right.0) <= tolerance.0;
+        let is_alike = |(left, right): (&Item, &Item)| {
+            (left.symbol, left.track, left.tone, &left.labels) == (right.symbol, right.track, right.tone, &right.labels)
+                && is_close(left.from, right.from)
+                && is_close(left.until, right.until)
+        };
+        (self.mark, self.is_harmed, &self.outcome) == (other.mark, other.is_harmed, &other.outcome)
+            && self.items.len() == other.items.len()
+            && self.items.iter().zip(&other.items).all(is_alike)
+    }
 }
 
 impl Ladder {
+    /// Groups the indices of the rows that have the same picture and outcome, in the order of each group's first row.
+    ///
+    /// `SETNX` with `EXPIRE` takes a round trip more than `SET NX EX`, which nobody can see on an axis of 20 s. A renewal
+    /// or another label does set a row apart.
+    pub fn equal_runs(&self) -> Vec<Vec<usize>> {
+        let tolerance = Span(self.end().0 / RESOLUTION);
+        let mut groups: Vec<Vec<usize>> = Vec::new();
+        for (index, row) in self.rows.iter().enumerate() {
+            match groups.iter_mut().find(|group| self.rows[group[0]].looks_like(row, tolerance)) {
+                Some(group) => group.push(index),
+                None => groups.push(vec![index]),
+            }
+        }
+        groups
+    }
+
     /// Returns the end of the axis: the last change in any row, and a quarter more if some state outlasts its run.
     fn end(&self) -> Time {
         let last_change = |segment: &Segment| if segment.is_open() { segment.from } else { segment.until };

@@ -133,8 +133,9 @@ impl Plot {
             Symbol::Mark(MarkKind::Expired) => (vec![start - 4 - width], self.width),
             Symbol::Mark(_) | Symbol::Release | Symbol::Result(_) => {
                 let simultaneous = taken.iter().filter(|other| other.start == after).map(|other| other.end + LABEL_GAP);
-                // Damage must be named, even on top of its client's bar.
-                let before = (item.symbol == Symbol::Result(ResultShape::Damage)).then_some(start - LABEL_GAP - width);
+                // Damage and writes must be named, even on top of their client's bar.
+                let must_be_named = matches!(item.symbol, Symbol::Result(ResultShape::Damage | ResultShape::Write));
+                let before = must_be_named.then_some(start - LABEL_GAP - width);
                 ([after].into_iter().chain(simultaneous).chain(before).collect(), self.width)
             }
         };
@@ -148,6 +149,8 @@ impl Plot {
             _ if badge_class(item).is_some() || item.symbol == Symbol::Pause => None,
             Symbol::Mark(_) | Symbol::Release | Symbol::Result(_) => Some(x.start - 4..x.start + 4),
             Symbol::Lease => Some(x.end..x.end + 1),
+            // A write's label has its own background, which must not hide where the work ends.
+            Symbol::Work | Symbol::Pause if item.symbol == Symbol::Result(ResultShape::Write) => Some(x.end - 1..x.end),
             Symbol::Work | Symbol::Pause if other.symbol != item.symbol => Some(x),
             _ => None,
         }
