@@ -203,3 +203,36 @@ fn the_users_title_stays_when_its_number_changes() {
 fn the_length_of_the_work_is_that_under_the_lock() {
     assert!(steps(&filled_in("sign-up", &[("work", "3s")]), 0).contains("read, 3s, insert"));
 }
+
+#[test]
+fn a_starters_steps_come_first_and_are_called_an_example_until_they_change() {
+    let state = filled_in("sign-up", &[("work", "3s")]);
+    let html = render(state.clone());
+    let places = ["may have a bug", "Release the lock", "Which lock?"].map(|text| html.find(text).expect(text));
+    assert!(places.is_sorted());
+    assert!(!render(edit(&state, FormEdit::Steps(0, StepEdit::Swap(5)))).contains("may have a bug"));
+}
+
+#[test]
+fn a_deliberately_broken_lock_is_offered_only_to_a_design_that_has_it() {
+    let offers = |state: State, lock: &str| render(state).contains(&format!("<option value=\"{lock}\""));
+    for lock in ["setnx-del", "setnx-expire", "set-nx-ex", "shedlock"] {
+        assert!(offers(open(), lock), "{lock}");
+    }
+    for lock in ["setnx-unchecked", "constant-token", "distlock-naive"] {
+        assert!(!offers(open(), lock) && offers(crate::open("timeline"), lock), "{lock}");
+        assert!(offers(filled_in("spend", &[("lock.kind", lock)]), lock), "{lock}");
+    }
+}
+
+#[test]
+fn an_earlier_design_has_a_name_and_only_the_answers_that_tell_it_from_its_namesakes() {
+    let shelve = |state: State, servers| {
+        let design = filled_in("sign-up", &[("lock.kind", "redisson"), ("servers.redis", servers)]).design_work();
+        state.apply(Action::Design(DesignAction::Shelve(design)))
+    };
+    let one = shelve(open(), "sentinel");
+    assert!(render(one.clone()).contains(">Sign-up with Redisson</button>"));
+    let two = render(shelve(one, "single"));
+    assert!(two.contains("Redisson<small>How does Redis run? Sentinel</small></button>"), "{two}");
+}

@@ -3,12 +3,13 @@
 use locklab_core::api::Error;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::scenario::Scenario;
-use yew::{Callback, Html, Properties, component, html};
+use yew::{Callback, Html, Properties, component, html, use_effect_with};
 
 use super::field::fields;
 use super::shelf::earlier_designs;
 use super::steps::programs;
-use crate::components::run::lock_select;
+use crate::browser::dom;
+use crate::components::run::{LockMenu, lock_select};
 use crate::messages::messages;
 use crate::state::{Action, DesignAction, FormEdit, Question, Shelf, Task, Work};
 
@@ -29,12 +30,21 @@ pub fn Form(FormProperties { language, work, shelf, assumptions, dispatch, .. }:
     let (language, messages) = (*language, messages(*language));
     let earlier = earlier_designs(shelf, work, language, dispatch);
     let editor_link = html! { <p><a href="#timeline/editor">{ messages.edit_text }</a></p> };
-    let Some((lock, scenario)) = work.scenario().ok().and_then(|scenario| Some((scenario.lock.spec()?, scenario)))
-    else {
+    let scenario = work.scenario().ok();
+    let task = scenario.as_ref().map(Task::of);
+    let has_starter_steps = task.zip(scenario.as_ref()).is_some_and(|(task, it)| task.has_steps_of(it));
+    // The review is about to blame steps that the user did not write.
+    use_effect_with(task, move |_| {
+        if has_starter_steps {
+            dom::reveal(".form-programs");
+        }
+    });
+    let Some((lock, scenario)) = scenario.and_then(|scenario| Some((scenario.lock.spec()?, scenario))) else {
         return html! { <section class="card design-form">{ earlier }{ editor_link }</section> };
     };
     let edit = dispatch.reform(|edit| Action::Design(DesignAction::Edit(edit)));
     let (chosen, about_data) = (Task::of(&scenario), Question::about_data(&scenario, &lock));
+    let choose_lock = edit.reform(|name| FormEdit::Answer("lock.kind", name));
     html! {
         <section class="card design-form">
             { earlier }
@@ -47,10 +57,17 @@ pub fn Form(FormProperties { language, work, shelf, assumptions, dispatch, .. }:
                     </button>
                 }
             </div>
+            <div class="form-programs">
+                <h2>{ messages.which_steps }</h2>
+                if has_starter_steps {
+                    <p class="muted">{ messages.starter_steps }</p>
+                }
+                { programs(&scenario, language, &edit) }
+            </div>
             <h2>{ messages.the_lock }</h2>
             <label>
                 { messages.which_lock }
-                { lock_select(&lock.name, language, edit.reform(|name| FormEdit::Answer("lock.kind", name))) }
+                { lock_select(LockMenu::ForDesigns, &lock.name, language, choose_lock) }
             </label>
             { fields(Question::about_lock(&scenario, &lock), language, &edit) }
             <h2>{ messages.the_work }</h2>
@@ -59,8 +76,6 @@ pub fn Form(FormProperties { language, work, shelf, assumptions, dispatch, .. }:
                 <h2>{ messages.the_data }</h2>
                 { fields(about_data, language, &edit) }
             }
-            <h2>{ messages.which_steps }</h2>
-            { programs(&scenario, language, &edit) }
             <h2>{ messages.assumed }</h2>
             { fields(Question::assumed(&scenario, &lock), language, &edit) }
             { possible_edits(&scenario, assumptions, language, &edit) }

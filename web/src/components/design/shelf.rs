@@ -1,6 +1,7 @@
 //! The way back to a design that has been replaced.
 
 use locklab_core::i18n::{Language, Text};
+use locklab_core::scenario::Scenario;
 use locklab_core::{locks, tr};
 use yew::{Callback, Html, html};
 
@@ -12,38 +13,62 @@ pub fn earlier_designs(shelf: &Shelf, current: &Work, language: Language, dispat
     if designs.is_empty() {
         return Html::default();
     }
+    let scenarios = Vec::from_iter(designs.iter().copied().chain([current]).filter_map(|it| it.scenario().ok()));
     let heading = tr!("Your earlier designs ({count})", count = designs.len() as u64);
     html! {
         <details class="shelf">
             <summary>{ heading.in_language(language) }</summary>
-            <p class="buttons">{ for designs.into_iter().map(|design| button(design, language, dispatch)) }</p>
+            <p class="buttons">
+                { for designs.into_iter().map(|design| button(design, &scenarios, language, dispatch)) }
+            </p>
         </details>
     }
 }
 
-fn button(design: &Work, language: Language, dispatch: &Callback<Action>) -> Html {
+fn button(design: &Work, others: &[Scenario], language: Language, dispatch: &Callback<Action>) -> Html {
     let restore = Action::Design(DesignAction::Restore(design.clone()));
     let onclick = dispatch.reform(move |_| restore.clone());
-    html! { <button type="button" {onclick}>{ label(design).in_language(language) }</button> }
+    html! {
+        <button type="button" {onclick}>
+            if let Ok(scenario) = design.scenario() {
+                { name(&scenario).in_language(language) }
+                for question in differences(&scenario, others) {
+                    <small>{ question.label.in_language(language) }{ " " }{ answer(&question, language) }</small>
+                }
+            } else {
+                { tr!("A text with errors").in_language(language) }
+            }
+        </button>
+    }
 }
 
-/// Designs from the form all have one title, so the label has their task, their lock and the answers that
-/// differ from those of the task's starter.
-fn label(design: &Work) -> Text {
-    let Ok(scenario) = design.scenario() else { return tr!("A text with errors") };
-    let (task, lock) = (Task::of(&scenario), Text::same(locks::display_name(&scenario.lock.kind)));
-    let (given, mut own) = (Question::all(task.design()), Question::all(&scenario));
-    own.retain(|own| !given.iter().any(|it| it.key == own.key && it.value == own.value));
-    Text::join_clauses([scenario.title, task.label(), lock].into_iter().chain(own.iter().filter_map(short_answer)))
+/// Returns a name such as "Sign-up with Redisson". Designs from the form all have one title, so they go by their task.
+fn name(scenario: &Scenario) -> Text {
+    let task = Task::of(scenario);
+    let title = if scenario.title == task.design().title { task.label() } else { scenario.title.clone() };
+    match scenario.lock.spec() {
+        Some(lock) if lock.is_no_op() => tr!("{title} without a lock", title),
+        _ => tr!("{title} with {lock}", title, lock = Text::same(locks::display_name(&scenario.lock.kind))),
+    }
 }
 
-/// Returns an answer, unless it means nothing without its question.
-fn short_answer(question: &Question) -> Option<Text> {
+/// Returns the questions that another design of the same name answers differently.
+fn differences(scenario: &Scenario, others: &[Scenario]) -> Vec<Question> {
+    let own_name = name(scenario);
+    let answers = Vec::from_iter(others.iter().filter(|other| name(other) == own_name).flat_map(Question::all));
+    let mut questions = Question::all(scenario);
+    questions.retain(|own| answers.iter().any(|other| other.key == own.key && other.value != own.value));
+    questions
+}
+
+/// Returns an answer as the form shows it.
+fn answer(question: &Question, language: Language) -> &str {
     match &question.input {
-        _ if matches!(question.value.as_str(), "" | "true" | "false") => None,
         Input::Choice(choices) => {
-            choices.iter().find(|(value, _)| *value == question.value).map(|(_, label)| label.text())
+            let chosen = choices.iter().find(|(value, _)| *value == question.value);
+            chosen.map_or(&question.value, |(_, label)| label.in_language(language))
         }
-        Input::Duration | Input::Name => Some(Text::same(&question.value)),
+        Input::Duration | Input::Name if question.value.is_empty() => "–",
+        Input::Duration | Input::Name => &question.value,
     }
 }

@@ -23,6 +23,25 @@ const BEST_KNOWN: [(&str, Message); 9] = [
     ("none", msg!("No lock")),
 ];
 
+/// The locks beyond v1 to v3 that are built in to show a mistake. A library is not among them, whatever its defects.
+const DELIBERATELY_BROKEN: [&str; 7] = [
+    "setnx-unchecked",
+    "get-then-del",
+    "constant-token",
+    "watchdog-naive",
+    "setnx-timestamp",
+    "distlock-naive",
+    "for-update-range",
+];
+
+/// Which locks a menu offers, besides the one that is selected.
+#[derive(Clone, Copy, PartialEq)]
+pub enum LockMenu {
+    All,
+    /// Leaves out the deliberately broken ones.
+    ForDesigns,
+}
+
 #[derive(PartialEq, Properties)]
 pub struct LockPickerProperties {
     pub language: Language,
@@ -41,30 +60,34 @@ pub fn LockPicker(LockPickerProperties { language, loaded, compared, dispatch, .
         <div class="locks">
             <label>
                 { messages.lock }{ " " }
-                { lock_select(&loaded.lock, *language, dispatch.reform(Action::SelectLock)) }
+                { lock_select(LockMenu::All, &loaded.lock, *language, dispatch.reform(Action::SelectLock)) }
             </label>
             <Select name="compare" label={messages.compare} value="" disabled={*compared == MAX_COMPARED}
                 on_select={dispatch.reform(Action::ToggleComparison)}>
                 <option value="" disabled=true>{ messages.compare }</option>
-                { options(&loaded.lock, *language) }
+                { options(&loaded.lock, &[], *language) }
             </Select>
         </div>
     }
 }
 
-/// Renders a menu of all locks. `selected` may be the name of the user's own.
-pub fn lock_select(selected: &str, language: Language, on_select: Callback<String>) -> Html {
+/// Renders a menu of locks. `selected` may be the name of the user's own.
+pub fn lock_select(menu: LockMenu, selected: &str, language: Language, on_select: Callback<String>) -> Html {
+    let hidden = match menu {
+        LockMenu::All => Vec::new(),
+        LockMenu::ForDesigns => DELIBERATELY_BROKEN.into_iter().filter(|name| *name != selected).collect(),
+    };
     html! {
         <Select name="lock" label={messages(language).lock} value={selected.to_owned()} {on_select}>
             if locks::lookup(selected).is_none() {
                 <option value={selected.to_owned()}>{ messages(language).own_definition }</option>
             }
-            { options("", language) }
+            { options("", &hidden, language) }
         </Select>
     }
 }
 
-fn options(disabled: &str, language: Language) -> Html {
+fn options(disabled: &str, hidden: &[&str], language: Language) -> Html {
     let messages = messages(language);
     let option = |name: &'static str, label: &'static str| html! { <option value={name} disabled={name == disabled}>{ label }</option> };
     let others = |is_algorithm: bool| {
@@ -72,6 +95,7 @@ fn options(disabled: &str, language: Language) -> Html {
             locks::all_specs().iter().filter(move |spec| (spec.category == LockCategory::Algorithm) == is_algorithm);
         specs
             .filter(|spec| BEST_KNOWN.iter().all(|(name, _)| **name != *spec.name))
+            .filter(|spec| !hidden.contains(&&*spec.name))
             .map(|spec| option(&spec.name, &spec.name))
     };
     html! {

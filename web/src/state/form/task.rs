@@ -1,6 +1,7 @@
 //! The form's tasks, which are the starters of `locklab init`.
 
 use std::cmp::Reverse;
+use std::mem::discriminant;
 use std::sync::LazyLock;
 
 use locklab_core::history::ResourceKind;
@@ -56,6 +57,13 @@ impl Task {
     /// Returns the usual first design for the task.
     pub fn design(self) -> &'static Scenario {
         &DESIGNS[self.0].1
+    }
+
+    /// Returns whether a scenario still has the starter's steps in their order, whatever their times and amounts.
+    pub fn has_steps_of(self, scenario: &Scenario) -> bool {
+        let [given, own] =
+            [self.design(), scenario].map(|it| it.clients.iter().flat_map(|client| &client.steps).map(discriminant));
+        given.eq(own)
     }
 
     /// Replaces the data and the clients, with all that refers to them. The title, the lock and its servers stay.

@@ -108,8 +108,8 @@ impl LadderRow {
 impl Ladder {
     /// Groups the indices of the rows that have the same picture and outcome, in the order of each group's first row.
     ///
-    /// `SETNX` with `EXPIRE` takes a round trip more than `SET NX EX`, which nobody can see on an axis of 20 s. A renewal
-    /// or another label does set a row apart.
+    /// `SETNX` with `EXPIRE` takes a round trip more than `SET NX EX`, which nobody can see on an axis of 20 s.
+    /// A renewal or another label does set a row apart.
     pub fn equal_runs(&self) -> Vec<Vec<usize>> {
         let tolerance = Span(self.end().0 / RESOLUTION);
         let mut groups: Vec<Vec<usize>> = Vec::new();
