@@ -74,6 +74,7 @@ pub use saved_review::SavedReviewKey;
 pub use search::{SearchAction, SearchState};
 pub use selection::{PointerTarget, Selection};
 pub use showcase::Showcase;
+pub use slide_axis::is_same_attack;
 pub use slides::{Deck, Position, Slide, SlideKind};
 pub use source::RunSource;
 pub use undo::UndoHistory;

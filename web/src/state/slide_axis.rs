@@ -45,7 +45,7 @@ fn counterparts_in_story(chapter: &Chapter, runs: &[Rc<LoadedRun>]) -> Vec<Rc<Lo
 }
 
 /// Returns whether two runs have the same faults, or none and the same clients.
-fn is_same_attack(one: &Scenario, other: &Scenario) -> bool {
+pub fn is_same_attack(one: &Scenario, other: &Scenario) -> bool {
     one.faults == other.faults && (!one.faults.is_empty() || one.clients == other.clients)
 }
 

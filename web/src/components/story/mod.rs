@@ -18,7 +18,7 @@ use yew::{Html, Properties, component, html};
 use super::header::{page_url, story_url};
 use super::prose::{inline, prose};
 use crate::messages::messages;
-use crate::state::{Chapter, Deck, LoadedRun, Runner, STORY, story};
+use crate::state::{Chapter, Deck, LoadedRun, Runner, STORY, is_same_attack, story};
 
 const POLICY: &str =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'";
@@ -129,13 +129,10 @@ fn part(chapter: &Chapter, deck: &Deck, all: &[Deck], language: Language) -> Htm
     }
 }
 
-/// Readers compare the runs that have the same faults, or none and the same clients, so those share an axis.
+/// Returns the end of the axis that a run shares with those that have the same attack.
 pub fn axis_end(loaded: &LoadedRun, decks: &[Deck]) -> Time {
     let others = decks.iter().flat_map(Deck::runs).map(|slides| &slides[0].loaded);
-    let alike = others.filter(|other| {
-        other.scenario.faults == loaded.scenario.faults
-            && (!loaded.scenario.faults.is_empty() || other.scenario.clients == loaded.scenario.clients)
-    });
+    let alike = others.filter(|other| is_same_attack(&other.scenario, &loaded.scenario));
     alike.filter_map(|other| Some(other.run().ok()?.scene.axis_end())).max().expect("a run is like itself")
 }
 
