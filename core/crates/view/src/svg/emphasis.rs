@@ -63,11 +63,11 @@ impl Detail {
 /// Returns whether a lane only ever receives copies of keys, and no picture is about them.
 fn is_idle_replica(scene: &Scene, lane: LaneId, mentioned: &Focus) -> bool {
     let mut marks = (0..).map(Element::Mark).zip(&scene.marks).filter(|(_, mark)| mark.lane == lane);
-    scene.bars.iter().all(|bar| bar.lane != lane || bar.kind == BarKind::Record)
-&& scene.exchanges.iter().all(|exchange| exchange.server != lane)
-&& marks.all(|(element, mark)| mark.prominence < Prominence::High && !mentioned.contains(element))
-// In a failover, it matters which replicas have the key.
-&& scene.marks.iter().all(|mark| mark.kind != MarkKind::Promoted)
+    // In a failover, it matters which replicas have the key.
+    scene.marks.iter().all(|mark| mark.kind != MarkKind::Promoted)
+        && scene.bars.iter().all(|bar| bar.lane != lane || bar.kind == BarKind::Record)
+        && scene.exchanges.iter().all(|exchange| exchange.server != lane)
+        && marks.all(|(element, mark)| mark.prominence < Prominence::High && !mentioned.contains(element))
 }
 
 impl<'s> Renderer<'s> {
