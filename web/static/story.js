@@ -156,7 +156,7 @@
       this.texts = [...this.querySelectorAll(".frame")];
       this.quiz = this.querySelector(".quiz");
       // The last frame that gives no answer away.
-      this.asked = this.quiz ? this.querySelectorAll(".sentences > ol > .frame").length - 1 : this.last;
+      this.asked = this.quiz ? this.querySelectorAll(".lead-up .frame").length - 1 : this.last;
       this.key = `locklab.story.${this.closest("section").id}`;
       this.addEventListener("click", ({ target }) => this.press(target.closest(".guess, li.frame")));
       this.querySelector(".ending").addEventListener("focusin", () => this.goOn());

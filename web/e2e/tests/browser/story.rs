@@ -29,7 +29,7 @@ async fn is_on_screen(page: &Page<'_>, selector: &str) -> anyhow::Result<bool> {
 async fn reach_first_question(page: &Page<'_>) -> anyhow::Result<()> {
     page.element("#no-lock story-run:defined").await?;
     page.execute("document.querySelector('#no-lock .hint').scrollIntoView({ block: 'end' })", vec![]).await?;
-    page.element("#no-lock story-run:not(.is-playing, .is-revealed) .sentences > ol > .is-current:last-child").await?;
+    page.element("#no-lock story-run:not(.is-playing, .is-revealed) .lead-up .is-current:last-child").await?;
     assert_eq!(picture(page, "#no-lock").await?.matches("reads").count(), 2);
     assert!(!picture(page, "#no-lock").await?.contains(OVERSOLD));
     assert!(!page.text_of("#no-lock").await?.contains("take turns"));

@@ -34,14 +34,14 @@ pub fn view(slides: &[Slide], answers: &[(Text, bool)], placement: &Placement) -
                     { slide.listing.as_ref().map(|code| listing(code.in_language(language))) }
                 }
             </div>
-            { figure(&frames, placement) }
-            <div class="sentences">
+            <div class="lead-up">
+                { figure(&frames, placement) }
                 { moments(lead_up, 1, language) }
                 { asked.map(|asked| quiz(&slides[asked], answers, language)) }
-                <div class="ending" tabindex="-1">
-                    { asked.map(|asked| moments(&slides[asked + 1..end], lead_up.len() + 1, language)) }
-                    <div class={classes!("frame", "moral", verdict_class(&slides[end].loaded))}>{ text(&slides[end]) }</div>
-                </div>
+            </div>
+            <div class="ending" tabindex="-1">
+                { asked.map(|asked| moments(&slides[asked + 1..end], lead_up.len() + 1, language)) }
+                <div class={classes!("frame", "moral", verdict_class(&slides[end].loaded))}>{ text(&slides[end]) }</div>
             </div>
         </story-run>
     }
