@@ -98,7 +98,7 @@ fn the_levels_and_the_first_timeline_continue_the_story() -> anyhow::Result<()> 
     const PAUSE: [&str; 11] = ["s0", "s0", "p0", "w", "w", "w", "s1", "s1", "s1", "r0", "s0"];
     visit(Appearance::default(), async |page| {
         page.goto(page.current_url().await?.join("story.html")?.to_string()).await?;
-        assert!(page.text_of("#fencing").await?.contains("The level has one Redis and no failover."));
+        assert!(page.text_of("#fencing").await?.contains("This game has one Redis and no failover."));
         page.click("#redlock a[href$='#game/redlock']").await?;
         let board = page.text_of(".board").await?;
         assert!(board.contains("SET lock my_id NX EX 10") && board.contains("node-5"), "{board}");

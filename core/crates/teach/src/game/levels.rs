@@ -129,7 +129,7 @@ pub static LEVELS: [Level; 9] = [
             ),
             ADD_REPLICA,
         ],
-        difference: Some(msg!("The level has no server C and no slow network: you hold A back before its DEL.")),
+        difference: Some(msg!("This game has no server C and no slow network: you hold A back before its DEL.")),
         code: &[SET, READ, WRITE, DEL],
         settings: &["lock.kind=set-nx-ex"],
         client_moves: BASIC_MOVES,
@@ -246,7 +246,7 @@ pub static LEVELS: [Level; 9] = [
             "Once the newer holder has read the stock, the older one cannot write it. No pause or crash of a client changes that."
         ),
         repairs: &[],
-        difference: Some(msg!("The level has one Redis and no failover. Are pauses and crashes enough?")),
+        difference: Some(msg!("This game has one Redis and no failover. Are pauses and crashes enough?")),
         code: &[
             "t = lock()",
             "UPDATE items SET fence = t\n    WHERE fence <= t\nn = read_stock()",
@@ -280,7 +280,7 @@ pub static LEVELS: [Level; 9] = [
             ),
             USE_WATCHDOG,
         ],
-        difference: Some(msg!("In the level, no reply is lost. Instead, the same order reaches both A and B.")),
+        difference: Some(msg!("In this game, no reply is lost. Instead, the same order reaches both A and B.")),
         code: &["lock()", "if paid: unlock(); return", "charge(card)", "paid = 1", UNLOCK],
         settings: &[
             "resource.kind=job",
