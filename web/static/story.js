@@ -6,7 +6,7 @@
   const AXIS_DURATION = 5000;
   const REST = 700;
   // How much faster a picture plays for a reader who is scrolling away from it.
-  const HURRY = 3;
+  const HURRY = 2;
   const MICROS_PER_SECOND = 1e6;
   const isStill = () => matchMedia("(prefers-reduced-motion: reduce)").matches;
 
@@ -197,13 +197,20 @@
       super.toggle();
     }
 
-    // The reader has scrolled on once the question is well past the middle of the screen, or at the picture above it.
+    // A picture that starts to leave the screen skips to its end, so that nobody misses the result.
     onScroll(isAtEnd) {
-      if (!this.isAsking) return;
-      const [picture, quiz] = [this.figure, this.quiz].map((part) => part.getBoundingClientRect());
-      const line = quiz.right <= picture.left ? innerHeight * 0.4 : picture.bottom + 24;
-      if (picture.bottom < 0) this.scrub(this.until);
-      else if (quiz.top <= line || isAtEnd) this.goOn(this.index === this.asked && this.isAtStop ? HURRY / 2 : HURRY);
+      if (!this.isAsking && !this.matches(".is-playing")) return;
+      const picture = this.figure.getBoundingClientRect();
+      // On a low screen, the picture is not pinned, and leaves before its question has been read.
+      const isLeaving = (this.isAsking ? this.quiz.getBoundingClientRect() : picture).top < -1;
+      if (isLeaving) this.scrub(this.until);
+      else if (this.isAsking && (isAtEnd || this.isQuestionPassed(picture))) this.goOn(HURRY);
+    }
+
+    // The reader has scrolled on once the question is well past the middle of the screen, or at the picture above it.
+    isQuestionPassed(picture) {
+      const { top, right } = this.quiz.getBoundingClientRect();
+      return top <= (right <= picture.left ? innerHeight * 0.4 : picture.bottom + 24);
     }
 
     goOn(speed) {
