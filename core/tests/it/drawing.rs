@@ -293,3 +293,23 @@ fn what_a_client_learns_on_waking_is_written_after_its_pause() {
         assert!(boxes.iter().any(|(text, [left, ..])| text == label && *left >= woken), "{boxes:?}");
     }
 }
+
+/// Draws a stock of 3 in a simple timeline. `settings` are those of [`crate::design::scenario`].
+fn simple_drawing(settings: &str) -> String {
+    let scenario = crate::design::scenario(&format!("resource.kind=stock ; initial=3 ; {settings}"));
+    let history = simulator::run(&scenario, &scenario.lock.spec().unwrap(), Choices::defaults()).unwrap().history;
+    svg(&view::scene(&history, Vec::new()), &Options { detail: Detail::Simple, ..Options::default() })
+}
+
+#[test]
+fn a_lease_that_comes_back_in_a_failover_is_not_refilled() {
+    let faults = "fault=[{partition='replica-1',from='redis',for='5s',at='1s'},{failover='replica-1',at='5s'}]";
+    let drawing = simple_drawing(&format!("servers.redis=replicated ; B.starts=12s ; {faults}"));
+    let leases = drawing.split("growing lease client-0").skip(1);
+    let first_heights = Vec::from_iter(leases.map(|lease| {
+        let path = lease.split("\"time-left\" d=").nth(1).unwrap();
+        let mut ys = path.split(' ').map(|to| to.rsplit([',', 'V']).next().unwrap().parse::<i64>().unwrap());
+        ys.next().unwrap() - ys.next().unwrap()
+    }));
+    assert_eq!(first_heights, [28, 14]);
+}

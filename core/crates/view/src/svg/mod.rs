@@ -66,7 +66,7 @@ use self::layout::Layout;
 pub use self::layout::Spacing;
 pub use self::legend::Symbols;
 pub use self::zoom::Zoom;
-use locklab_history::time::Time;
+use locklab_history::time::{Span, Time};
 use locklab_i18n::{Language, Text};
 
 use crate::markup::Markup;
@@ -238,6 +238,8 @@ struct Renderer<'s> {
     /// The indices of the first and last events in the rendered range.
     event_range: (u32, u32),
     layout: Layout,
+    /// See [`time_left::longest_lease`].
+    longest_lease: Span,
     out: Markup,
     labels: Vec<Label>,
     obstacles: Obstacles,
@@ -271,6 +273,7 @@ impl<'s> Renderer<'s> {
             event_range: (0, 0),
             axis: axis.resized(options.zoom.map_or(width as u32, |zoom| zoom.axis_width)),
             layout: layout::layout(scene, options, &mentioned, &axis.resized(width as u32)),
+            longest_lease: time_left::longest_lease(scene),
             out: Markup::default(),
             labels: Vec::new(),
             obstacles: Obstacles::default(),

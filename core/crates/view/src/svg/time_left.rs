@@ -4,11 +4,11 @@
 
 use std::fmt::Write;
 
-use locklab_history::time::Time;
+use locklab_history::time::{Span, Time};
 
 use super::Renderer;
 use super::geometry::Rect;
-use crate::Bar;
+use crate::{Bar, BarKind, Scene};
 
 /// A narrower bar is left empty, and a narrower tooth is merged into the next. In pixels.
 const MIN_WIDTH: i64 = 3;
@@ -16,8 +16,7 @@ const MIN_WIDTH: i64 = 3;
 impl Renderer<'_> {
     /// Fills `shown`, which is the part of `bar` that is in view and has happened.
     pub(super) fn time_left(&mut self, bar: &Bar, shown: Rect) {
-        let ttls = bar.expiries.iter().filter_map(|(set, expiry)| Some(expiry.as_ref()?.0.saturating_sub(set.time.0)));
-        let longest = i128::from(ttls.max().unwrap_or(0).max(1));
+        let longest = i128::from(longest_ttl(bar).max(self.longest_lease).0.max(1));
         let level = |expiry: Option<Time>, x: i64| {
             let left = expiry.map_or(longest, |expiry| i128::from(expiry.0) - i128::from(self.time_at(x).0));
             shown.bottom
@@ -37,4 +36,13 @@ impl Renderer<'_> {
             self.out.leaf("path", &[("class", &"time-left"), ("d", &path)]);
         }
     }
+}
+
+/// Returns the time left that fills a bar. All leases share it, because one that a replica takes over is partly used.
+pub(super) fn longest_lease(scene: &Scene) -> Span {
+    scene.bars.iter().filter(|bar| bar.kind == BarKind::Lease).map(longest_ttl).max().unwrap_or_default()
+}
+
+fn longest_ttl(bar: &Bar) -> Span {
+    bar.expiries.iter().filter_map(|(set, expiry)| Some(expiry.as_ref()?.since(set.time))).max().unwrap_or_default()
 }
