@@ -313,3 +313,12 @@ fn a_lease_that_comes_back_in_a_failover_is_not_refilled() {
     }));
     assert_eq!(first_heights, [28, 14]);
 }
+
+#[test]
+fn a_store_shows_its_final_value_and_no_fence_that_may_be_rolled_back() {
+    let fenced = "lock.kind=fenced ; stored_in=postgresql";
+    let drawing = simple_drawing(fenced);
+    assert!(drawing.contains(">fence 1<") && drawing.contains(">1</text>"));
+    let in_transaction = format!("{fenced} ; steps=['lock','begin','read','2s','write','commit','unlock']");
+    assert!(!simple_drawing(&in_transaction).contains(">fence 1<"));
+}

@@ -1,6 +1,6 @@
 //! Follows what each store holds: a number or a status, and the highest fencing token that it has accepted.
 
-use locklab_history::{CellId, EventKind, History, ResourceKind};
+use locklab_history::{Access, CellId, EventKind, History, ResourceKind};
 use locklab_i18n::{Text, tr};
 
 use super::lanes::{cell_owner, lane_of};
@@ -34,6 +34,11 @@ impl Strip {
 
 /// Returns the strips of each cell that has a lane to itself.
 pub(super) fn strips(scene: &Scene, history: &History) -> Vec<Strip> {
+    // A history does not say whether a fence that was raised in a transaction has been rolled back.
+    let is_fence_known = !history
+        .events
+        .iter()
+        .any(|event| matches!(&event.kind, EventKind::Effect(effect) if effect.access == Access::Begin));
     let mut strips = Vec::new();
     let cells = (0..=u8::MAX).map(CellId).zip(history.header.cells().map(|(_, resource)| resource));
     for (cell, resource) in cells.filter(|(_, resource)| resource.cells.len() == 1) {
@@ -59,7 +64,7 @@ pub(super) fn strips(scene: &Scene, history: &History) -> Vec<Strip> {
         ) {
             strips.push(stored);
         }
-        if resource.guard.checks_tokens() && !fence.values.is_empty() {
+        if is_fence_known && resource.guard.checks_tokens() && !fence.values.is_empty() {
             strips.push(fence);
         }
     }
