@@ -185,7 +185,7 @@ messages! {
     read_story: msg!("Read the story"),
     contents: msg!("Contents"),
     to_slides: msg!("Slides"),
-    to_level: msg!("Try to break it yourself →"),
+    to_level: msg!("Break it in a game →"),
     teach: msg!("Teach a class"),
     teaching_guide: msg!("A 50-minute plan, and how to write a lesson"),
     single_file: msg!("Download this page as one offline file"),
