@@ -134,10 +134,11 @@
     choose(seconds) {
       this.goal = seconds;
       this.scrub(this.until);
-      this.querySelector("output").value = this.querySelector(".pause input").ariaValueText = `${seconds} s`;
       const outcomes = this.querySelectorAll(".outcomes > p");
       outcomes.forEach((outcome, index) => (outcome.hidden = index !== seconds));
-      this.figure.querySelector("a").href = outcomes[seconds].dataset.timeline;
+      const { pause, timeline } = outcomes[seconds].dataset;
+      this.querySelector("output").value = this.querySelector(".pause input").ariaValueText = pause;
+      this.figure.querySelector("a").href = timeline;
     }
 
     frameAt() {
