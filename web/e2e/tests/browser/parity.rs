@@ -61,7 +61,7 @@ fn run_reports_match() {
 
 #[test]
 fn explore_reports_match() {
-    let mut output: Value = cli(&format!("explore {SPEC}"));
+    let mut output: Value = cli(&format!("explore {SPEC} --threads 1"));
     let expected = serde_json::from_value(output["searches"][0].take()).expect("valid report");
     assert_eq!(web(JobRequest::Explore(ExploreRequest::new(spec()))), WorkerMessage::Explore(expected));
 }
