@@ -19,6 +19,10 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: cargo --locked xtask web
+      # Some sites show the preview of a shared link only if its image has an absolute address.
+      - id: pages
+        uses: actions/configure-pages@v5
+      - run: sed -i 's|content="./preview-|content="${{ steps.pages.outputs.base_url }}/preview-|' web/dist/story*.html
       - uses: actions/upload-pages-artifact@v3
         with:
           path: web/dist

@@ -20,7 +20,8 @@ pub fn bless(shell: &Shell) -> anyhow::Result<()> {
 /// Retakes the screenshots that the documentation uses, or one of them.
 pub fn screenshots(shell: &Shell, flags: &Screenshots) -> anyhow::Result<()> {
     let name = flags.name.as_deref().unwrap_or_default();
-    let exists = name.is_empty() || shell.path_exists(format!("docs/pictures/{name}-en.webp"));
+    let exists = name.is_empty()
+        || ["webp", "gif"].iter().any(|kind| shell.path_exists(format!("docs/pictures/{name}-en.{kind}")));
     ensure!(exists, "unknown picture `{name}`; expected a name from docs/pictures, such as `review`");
     test::browser(shell, &["--ignored", "--nocapture", &format!("screenshots::{}", name.replace('-', "_"))])
 }

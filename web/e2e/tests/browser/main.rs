@@ -12,6 +12,7 @@ mod matrix;
 mod navigation;
 mod parity;
 mod performance;
+mod recording;
 mod review;
 mod run;
 mod screenshots;

@@ -16,10 +16,14 @@ fn picture(name: &str) -> PathBuf {
 
 /// Saves the viewport as WebP, which is about a third of the size of PNG.
 async fn save(page: &Page<'_>, name: &str) -> anyhow::Result<()> {
-    let options = json!({ "format": "webp", "quality": 88 });
+    Ok(fs::write(picture(name), screenshot(page, json!({ "format": "webp", "quality": 88 })).await?)?)
+}
+
+/// Takes a screenshot with the options of the DevTools command `Page.captureScreenshot`.
+pub async fn screenshot(page: &Page<'_>, options: Value) -> anyhow::Result<Vec<u8>> {
     let response = page.browser().driver().cdp().send_raw("Page.captureScreenshot", options).await?;
     let encoded = response.get("data").and_then(Value::as_str).context("the browser returned no image")?;
-    Ok(fs::write(picture(name), BASE64_STANDARD.decode(encoded)?)?)
+    Ok(BASE64_STANDARD.decode(encoded)?)
 }
 
 /// Opens the page at `fragment`, clicks the elements in `clicks`, waits for `shown` and saves the picture.
@@ -68,8 +72,12 @@ fn lesson() -> anyhow::Result<()> {
 
 #[test]
 #[ignore = "overwrites docs/pictures; run with cargo xtask screenshots"]
-fn ladder() -> anyhow::Result<()> {
-    capture("ladder", "#compare", &[], ".rung")
+fn opening() -> anyhow::Result<()> {
+    Language::ALL.into_iter().try_for_each(|language| {
+        visit(Appearance { language, ..Appearance::default() }, async |page| {
+            crate::recording::record_opening(page, language).await
+        })
+    })
 }
 
 #[test]
