@@ -42,10 +42,9 @@ fn moving_a_fault_keeps_its_trigger() {
         .fold(state, |state, second| state.apply(Action::EditFault(1, FaultEdit::MoveTo(Time(second * 300_000)))));
     assert_eq!(fault_timing(&state, BarKind::Paused).at, Time(2_400_000));
     let undone = state.apply(Action::Undo);
-    assert_eq!(
-        (fault_timing(&undone, BarKind::Paused).at, undone.undo_history.undo_options()),
-        (Time(2_000_000), (false, true))
-    );
+    assert_eq!(fault_timing(&undone, BarKind::Paused).at, Time(2_000_000));
+    // The only other entry is the choice of the scenario.
+    assert_eq!(undone.apply(Action::Undo).undo_history.undo_options(), (false, true));
 }
 
 #[test]

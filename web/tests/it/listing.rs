@@ -66,7 +66,7 @@ fn a_client_is_marked_at_the_command_or_write_that_it_sends() {
 
 #[test]
 fn the_command_that_a_slide_is_about_is_in_view_with_its_script() {
-    let excerpt = open("lessons/fencing/2").excerpt().unwrap();
+    let excerpt = open("lessons/fencing/3").excerpt().unwrap();
     let shown: Vec<&str> = excerpt.lock[excerpt.subject.unwrap()..].iter().map(|line| line.source.as_str()).collect();
     assert!(shown[0].contains("@acquire") && shown[1].contains("redis.call"), "{shown:?}");
 }

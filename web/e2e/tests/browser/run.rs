@@ -95,8 +95,8 @@ fn the_slider_and_timeline_move_the_cursor() -> anyhow::Result<()> {
         let line = page.query(By::Css(".timeline .cursor.shown")).first().await?;
         let start = line.attr("style").await?;
         let highlighted = page.element(".timeline .glow").await?.attr("data-at").await?;
-        // Drag on the timeline.
-        let timeline = page.element(".timeline").await?;
+        // Drag on the axis. On A's lane, that would move its pause.
+        let timeline = page.element(".timeline .axis text:nth-of-type(6)").await?;
         page.action_chain()
             .move_to_element_center(&timeline)
             .click_and_hold()
@@ -272,7 +272,7 @@ fn the_run_view_fits_every_appearance() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         for appearance in Appearance::pairwise() {
             page.browser().emulate(appearance).await?;
-            page.open(&format!("?lang={}", appearance.language.tag())).await?;
+            page.open(&format!("?lang={}#timeline", appearance.language.tag())).await?;
             page.ensure_no_overflow().await?;
             page.save_screenshot(&format!("run-{}", appearance.name())).await?;
             page.click(".browse-button").await?;
