@@ -153,6 +153,12 @@ fn a_search_that_is_cut_short_leaves_the_pass_standing_and_says_so() {
 }
 
 #[test]
+fn a_fault_that_no_search_can_inject_is_not_said_to_be_searched() {
+    let report = review_design(&request(&scenario("guard=version"), FailureMode::CommandDelete)).unwrap();
+    assert!(format!("{:?}", report.recommendation.remaining).contains("two requests without a fault"));
+}
+
+#[test]
 fn a_review_ends_with_its_budget() {
     let budget = Budget { runs: 1, ..Budget::default() };
     let report =

@@ -5,6 +5,7 @@ use locklab_simulator::Plan;
 
 use super::risk::{harm_phrase, mode_names};
 use super::wording::{join_with_or, paragraph};
+use crate::attack::Attack;
 use crate::{Condition, ConditionResult, LockNeed, Review, ReviewedSystem};
 
 /// Says what the lock is good for, if that is known.
@@ -42,6 +43,10 @@ pub(super) fn coverage(review: &Review, design: &ReviewedSystem) -> Option<Text>
     }
     if design.cut_short.contains(&Condition::NoFault) {
         return Some(tr!("The search for damage was cut short, even without a fault."));
+    }
+    // Each fault may be one that does damage anyway, or that only the ordinary runs can inject.
+    if design.withstood.iter().all(|attack| *attack == Attack::NoFault) {
+        return Some(tr!("The search for damage is complete for two requests without a fault."));
     }
     let fault = if review.has_selected_faults() { tr!("one of the selected faults") } else { tr!("one fault") };
     let limit = Plan::new(&design.system.scenario, &design.system.lock).ok()?.max_delay_and_clock_step();
