@@ -189,7 +189,7 @@
         control.ariaPressed = "true";
         this.goOn();
         this.querySelector(".ending").focus({ preventScroll: true });
-        this.querySelector(".ending").scrollIntoView({ block: "nearest", behavior: "smooth" });
+        this.querySelector(".ending .frame").scrollIntoView({ block: "nearest", behavior: "smooth" });
       }
     }
 
