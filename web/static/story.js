@@ -189,7 +189,9 @@
         control.ariaPressed = "true";
         this.goOn();
         this.querySelector(".ending").focus({ preventScroll: true });
-        this.querySelector(".ending .frame").scrollIntoView({ block: "nearest", behavior: "smooth" });
+        // Below the picture, the whole answer would push the question out of sight.
+        const shown = this.isSideBySide ? this : this.querySelector(".ending .frame");
+        shown.scrollIntoView({ block: "nearest", behavior: "smooth" });
       }
     }
 
@@ -210,8 +212,11 @@
 
     // The reader has scrolled on once the question is well past the middle of the screen, or at the picture above it.
     isQuestionPassed(picture) {
-      const { top, right } = this.quiz.getBoundingClientRect();
-      return top <= (right <= picture.left ? innerHeight * 0.4 : picture.bottom + 24);
+      return this.quiz.getBoundingClientRect().top <= (this.isSideBySide ? innerHeight * 0.4 : picture.bottom + 24);
+    }
+
+    get isSideBySide() {
+      return this.quiz.getBoundingClientRect().right <= this.figure.getBoundingClientRect().left;
     }
 
     goOn(speed) {
