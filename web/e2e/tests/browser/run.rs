@@ -272,7 +272,8 @@ fn the_run_view_fits_every_appearance() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         for appearance in Appearance::pairwise() {
             page.browser().emulate(appearance).await?;
-            page.open(&format!("?lang={}#timeline", appearance.language.tag())).await?;
+            page.open(&format!("?lang={}", appearance.language.tag())).await?;
+            page.select_scenario("tour/paused-seller").await?;
             page.ensure_no_overflow().await?;
             page.save_screenshot(&format!("run-{}", appearance.name())).await?;
             page.click(".browse-button").await?;
