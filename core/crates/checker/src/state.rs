@@ -168,6 +168,10 @@ impl RunState {
             }
             EventKind::Client { client, event } => self.on_client_event(*client, event),
             EventKind::Grant { lock, event: GrantEvent::Granted { grant, holder, .. } } => {
+                // An acquire that was in flight can outlive its sender.
+                if self.faults.contains(ActiveFault::Crashed(*holder)) {
+                    self.leases.orphan(*holder, self.now);
+                }
                 self.on_grant(*lock, *grant, *holder)
             }
             EventKind::Fault(FaultEvent::Crashed { client }) => {

@@ -69,12 +69,15 @@ impl ActiveLeases {
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, .. } } => {
                 self.0.retain(|lease| (lease.lock, lease.grant) != (lock, grant));
             }
-            EventKind::Fault(FaultEvent::Crashed { client }) => {
-                for lease in self.0.iter_mut().filter(|lease| lease.holder == client) {
-                    lease.holder_crashed_at = Some(now);
-                }
-            }
+            EventKind::Fault(FaultEvent::Crashed { client }) => self.orphan(client, now),
             _ => {}
+        }
+    }
+
+    /// Notes that the leases of `client` have no living holder from `now` on.
+    pub fn orphan(&mut self, client: ClientId, now: Time) {
+        for lease in self.0.iter_mut().filter(|lease| lease.holder == client) {
+            lease.holder_crashed_at.get_or_insert(now);
         }
     }
 
