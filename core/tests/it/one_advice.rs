@@ -3,6 +3,7 @@
 use expect_test::{expect, expect_file};
 use locklab_core::api::{self, RunSpec, ScenarioSource};
 use locklab_core::catalog::MAIN_SCENARIOS;
+use locklab_core::checker::Absence;
 use locklab_core::compare::{Cell, FailureMode, Timing, find_mechanisms};
 use locklab_core::design_review::{
     Condition, DesignCode, DesignReport, DesignRequest, Stage, TestBed, Verdict, review_design,
@@ -203,13 +204,26 @@ fn stated_pauses_add_up() {
 }
 
 #[test]
-fn a_key_that_is_named_after_the_data_survives_a_restart() {
+fn a_stated_key_survives_a_restart() {
     let text = "title = 'T'\nlock.kind = 'none'\nthird_party.idempotency_key = true
         resource = [{ name = 'order', kind = 'status', states = ['new', 'paid'] }]
         client = [{ name = 'A', steps = ['read', 'call', '2s', 'atomic to=paid'], operation = 'pay:{order}' }]
         fault = [{ crash = 'A', at = '1s', restart_after = '1s' }]";
     let passes = |text: &str| api::run(&RunSpec::from(&Scenario::parse("pay", text).unwrap())).unwrap().passed();
     assert_eq!([passes(text), passes(&text.replace("{order}", "{client}"))], [Some(true), Some(false)]);
+    let deposit = "title = 'T'\nlock.kind = 'none'\nresource.kind = 'ledger'
+        client = [{ name = 'A', steps = ['atomic', '1s'], operation = 'pay' }]
+        fault = [{ crash = 'A', at = '500ms', restart_after = '1s' }]";
+    assert_eq!(passes(deposit), Some(false));
+}
+
+#[test]
+fn a_lease_that_is_granted_after_its_holders_crash_was_not_forgotten() {
+    let text = "title = 'T'\nlock.kind = 'setnx'
+        client = [{ name = 'A', work = '1s' }, { name = 'B', starts = '1s', work = '1s' }]
+        fault = [{ crash = 'A', at = 'A.sent SETNX' }]";
+    let result = api::run(&RunSpec::from(&Scenario::parse("crash", text).unwrap())).unwrap();
+    assert_eq!(result.checked().unwrap().report.unused_leases[0].absence, Absence::Died);
 }
 
 #[test]

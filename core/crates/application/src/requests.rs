@@ -24,8 +24,8 @@ pub struct Series {
     pub first: OperationId,
     /// The name of their client or job, or their own. Their keys begin with it.
     pub name: Arc<str>,
-    /// Whether that name comes from the data, as in `pay:{order}`. A new process then computes the same keys.
-    pub is_named_after_data: bool,
+    /// Whether the scenario states that name, as in `pay:{order}`. A new process then computes the same keys.
+    pub is_stated: bool,
 }
 
 /// The part of a request that is the same in every operation.
@@ -95,7 +95,7 @@ impl Requests {
 
     pub(crate) fn operation(&self, progress: Progress) -> OperationId {
         self.series.first.with_number(match self.series.first {
-            _ if self.series.is_named_after_data => progress.run,
+            _ if self.series.is_stated => progress.run,
             // A new process begins the schedule of a job again. Any other operation comes back only from a queue.
             OperationId::Job { .. } | OperationId::Named { job: Some(_), .. } => progress.run,
             OperationId::Pass { .. } | OperationId::Named { job: None, .. } => progress.operations,

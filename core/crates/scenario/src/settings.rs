@@ -403,6 +403,11 @@ impl ClientSettings {
         Some(KeyTemplate::parse(self.operation.as_ref()?)?.with_own_cell(own_cell.map_or("", |name| name)))
     }
 
+    /// Returns whether the operation has a name that does not depend on who does it.
+    pub fn states_operation(&self, resources: &[ResourceSettings]) -> bool {
+        self.operation_template(resources).is_some_and(|it| !it.has(&Placeholder::Client))
+    }
+
     /// Returns whether the operation is named after the data alone, as `refund:{payment}` is.
     pub fn names_operation_after_data(&self, resources: &[ResourceSettings]) -> bool {
         self.operation_template(resources).is_some_and(|it| !it.is_literal() && !it.has(&Placeholder::Client))

@@ -182,7 +182,7 @@ fn give_own_operation(client: &mut ClientSettings) {
 /// An operation can come twice if it is a job, if the file names it, or if a queue delivers it.
 fn repeat(design: &Design, holder: &Role, rival: &Role) -> Option<Scenario> {
     let (file, client) = (&design.scenario, &holder.client);
-    let is_declared = client.operation.is_some() && !names_client(client, file);
+    let is_declared = client.states_operation(&file.resources);
     let is_job = file.job_of(client).is_some();
     let is_redelivery = !is_job && !is_declared;
     if is_redelivery && (client.redelivery.is_none() || !holder.has_effects()) {

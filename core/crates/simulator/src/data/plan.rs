@@ -94,7 +94,7 @@ impl DataPlan {
             (None, Some(cell)) => (OperationId::Job { cell, run: 1 }, self.spec(cell).name.clone()),
             (None, None) => (OperationId::Pass { client: id, number: 1 }, client.name.clone()),
         };
-        Series { first, name, is_named_after_data: client.names_operation_after_data(&scenario.resources) }
+        Series { first, name, is_stated: client.states_operation(&scenario.resources) }
     }
 
     /// Returns whether any cell is on one of the lock's servers.
