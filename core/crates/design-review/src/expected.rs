@@ -3,14 +3,20 @@
 //! The review discards their triggers, and injects them at every moment into runs of two clients: the holder
 //! ([`FAULTY_CLIENT`]) and a rival ([`HEALTHY_CLIENT`]).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+use std::slice;
 
 use locklab_compare::FailureMode;
-use locklab_compare::sweep::{FAULTY_CLIENT, HEALTHY_CLIENT};
+use locklab_compare::sweep::{Baseline, FAULTY_CLIENT, HEALTHY_CLIENT};
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
 use locklab_history::{Machine, MessageFault};
 use locklab_scenario::{Fault, FaultKind, Scenario};
+
+use crate::placement::placements;
+
+/// Faults that begin together.
+type Incident = Vec<FaultKind>;
 
 /// The faults in a scenario.
 #[derive(Clone, Copy)]
@@ -40,52 +46,37 @@ impl Expected<'_> {
         self.fault_kinds().filter_map(FaultKind::duration).fold(Span::ZERO, |total, duration| total + duration)
     }
 
-    /// Returns the sets of faults to inject, one set per run:
+    /// Returns the faults of each run that is derived from `baseline`.
     ///
-    /// - each group of consecutive faults with the same trigger, aimed at the holder
-    /// - all faults at once, aimed at the holder
-    /// - each clock jump alone, aimed at the rival
-    /// - the pauses of each client back to back, aimed at the holder
-    /// - each of these with only the last `lease` of a slowdown, which then delays the holder but not its successor
-    pub(super) fn fault_sets(&self, lease: Span) -> Vec<Vec<FaultKind>> {
+    /// Consecutive faults with the same trigger are one *incident*. Each incident is tried alone, and those that can
+    /// hit one client are [placed](placements) independently of each other.
+    pub(super) fn injections(&self, baseline: &Baseline, lease: Span) -> Vec<Vec<Fault>> {
         let faults = &self.0.faults;
-        let groups = faults.chunk_by(|left, right| left.at == right.at).chain([&faults[..]]);
-        let mut sets: Vec<Vec<FaultKind>> = groups.map(|group| retarget(group, FAULTY_CLIENT)).collect();
+        let mut cases = Vec::from_iter(incidents(faults).into_iter().map(|incident| vec![incident]));
+        cases.push(vec![retarget(faults, FAULTY_CLIENT)]);
+        // A rival whose clock is ahead can take a valid lease for expired.
         let clocks = faults.iter().filter(|fault| matches!(fault.kind, FaultKind::ClockJump { .. }));
-        sets.extend(clocks.map(|fault| retarget(std::slice::from_ref(fault), HEALTHY_CLIENT)));
-        sets.extend(self.joined_pauses().map(|pause| vec![pause]));
-        let tails = Vec::from_iter(sets.iter().map(|set| set.iter().map(|kind| slowdown_tail(kind, lease)).collect()));
-        sets.extend(tails);
-        let mut distinct = Vec::new();
-        for set in sets {
-            if !distinct.contains(&set) {
-                distinct.push(set);
-            }
-        }
-        distinct
+        cases.extend(clocks.map(|fault| vec![retarget(slice::from_ref(fault), HEALTHY_CLIENT)]));
+        cases.extend(self.by_victim().map(|faults| incidents(&faults)));
+        let tail = |incident: &Incident| incident.iter().map(|kind| slowdown_tail(kind, lease)).collect();
+        cases.extend(Vec::from_iter(cases.iter().map(|case| case.iter().map(tail).collect())));
+
+        let distinct = cases.iter().enumerate().filter(|(index, case)| !cases[..*index].contains(case));
+        let at_each_point = |incident| baseline.at_each_point(slice::from_ref(incident));
+        distinct.flat_map(|(_, case)| placements(&Vec::from_iter(case.iter().map(at_each_point)))).collect()
     }
 
-    /// Returns one pause for all those of a client. Pauses that begin together would last only as long as the longest.
-    fn joined_pauses(&self) -> impl Iterator<Item = FaultKind> {
-        let mut lengths: BTreeMap<_, Vec<Span>> = BTreeMap::new();
-        for kind in self.fault_kinds() {
-            if let FaultKind::Pause { client, worker_only, duration: Some(length) } = *kind {
-                lengths.entry((client, worker_only)).or_default().push(length);
-            }
+    /// Returns, for each client that a fault hits, its faults and those of the servers.
+    fn by_victim(&self) -> impl Iterator<Item = Vec<Fault>> {
+        let victim =
+            |fault: &Fault| fault.kind.machines().into_iter().find(|machine| matches!(machine, Machine::Client(_)));
+        let mut victims = BTreeSet::from_iter(self.0.faults.iter().map(victim));
+        if victims.len() > 1 {
+            victims.remove(&None);
         }
-        lengths.into_iter().filter(|(_, lengths)| lengths.len() > 1).map(|((_, worker_only), lengths)| {
-            let duration = lengths.into_iter().reduce(|total, length| total + length);
-            FaultKind::Pause { client: FAULTY_CLIENT, worker_only, duration }
+        victims.into_iter().map(move |client| {
+            self.0.faults.iter().filter(|fault| [None, client].contains(&victim(fault))).cloned().collect()
         })
-    }
-
-    /// Returns all faults with their own triggers, aimed at the holder, if there are several. Two pauses at different
-    /// steps can use up a lease that survives both at once.
-    pub(super) fn sequence(&self) -> Option<Vec<Fault>> {
-        let mut faults = self.0.faults.clone();
-        let victims = BTreeSet::from_iter(faults.iter().flat_map(Fault::clients));
-        faults.iter_mut().flat_map(Fault::clients_mut).for_each(|client| *client = FAULTY_CLIENT);
-        (victims.len() <= 1 && faults.iter().any(|fault| fault.at != faults[0].at)).then_some(faults)
     }
 
     /// Chooses the start times and timeouts of the runs, by naming the failure modes to borrow them from. The faults of
@@ -116,7 +107,12 @@ impl Expected<'_> {
     }
 }
 
-/// Returns what a run sees of a slowdown that began before it, and ends after `length`. Other faults stay as they are.
+fn incidents(faults: &[Fault]) -> Vec<Incident> {
+    faults.chunk_by(|left, right| left.at == right.at).map(|group| retarget(group, FAULTY_CLIENT)).collect()
+}
+
+/// Returns what a run sees of a slowdown that began before it, and ends after `length`. Such a one can delay the holder
+/// but not its successor. Other faults stay as they are.
 fn slowdown_tail(kind: &FaultKind, length: Span) -> FaultKind {
     match *kind {
         FaultKind::Slow { machine, by, duration: Some(duration) } => {
@@ -127,7 +123,7 @@ fn slowdown_tail(kind: &FaultKind, length: Span) -> FaultKind {
 }
 
 /// Redirects the client faults to `client`. Drops duplicates, and faults whose target an earlier fault has crashed.
-fn retarget(faults: &[Fault], client: ClientId) -> Vec<FaultKind> {
+fn retarget(faults: &[Fault], client: ClientId) -> Incident {
     let mut kinds: Vec<FaultKind> = Vec::new();
     for kind in faults.iter().map(|fault| fault.kind.with_client(client)) {
         if !kinds.iter().any(|earlier| *earlier == kind || (earlier.is_crash() && earlier.target() == kind.target())) {

@@ -40,6 +40,7 @@ pub use criteria::{Criteria, Weight};
 mod crowd;
 
 mod expected;
+mod placement;
 
 mod failure;
 

@@ -139,14 +139,10 @@ impl Sweep<'_> {
     fn inject_expected(&mut self, expected: Expected) -> Result<(), End> {
         // Redis expires a key in the millisecond after its TTL.
         let lease = self.test_bed.design.ttl() + Span::from_millis(1);
-        let (sets, duration) = (expected.fault_sets(lease), expected.total_duration());
+        let duration = expected.total_duration();
         let workloads = Vec::from_iter(self.test_bed.workloads.iter().map(|it| it.with_extra_time(duration)));
         let mut timings = expected.timings().into_iter();
-        timings.try_for_each(|mode| {
-            self.inject(&workloads, mode, |run| {
-                run.baseline.at_each_point(&sets).into_iter().chain(expected.sequence()).collect()
-            })
-        })
+        timings.try_for_each(|mode| self.inject(&workloads, mode, |run| expected.injections(&run.baseline, lease)))
     }
 
     /// Runs each workload with each start time that `mode` calls for, and with each of its `injections`.

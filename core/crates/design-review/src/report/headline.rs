@@ -142,6 +142,8 @@ fn at_risk(failure: &Failure, current: &Assessment) -> Text {
         ([_], Some(pause)) => {
             tr!("At risk: it works with your pauses of {pause}, but {cause} can {harm}", pause, cause, harm)
         }
-        _ => tr!("At risk: it works as described, but {cause} can {harm}", cause, harm),
+        ([_], None) => tr!("At risk: it works as described, but {cause} can {harm}", cause, harm),
+        // The moments of several faults are sampled.
+        _ => tr!("At risk: it passed the tests with your faults, but {cause} can {harm}", cause, harm),
     }
 }
