@@ -58,6 +58,7 @@ mod rows;
 mod served;
 
 mod steps;
+pub use meaning::locks_missing_key;
 pub use steps::{MisplacedStep, has_snapshot, is_unlock};
 
 mod store;

@@ -36,8 +36,9 @@ fn is_status_before_call(design: &Design, client: &ClientSettings, index: usize)
         && client.steps[index..].contains(&ClientStep::Call)
 }
 
-/// After its snapshot, a MySQL transaction sees another's idempotency key only with `FOR UPDATE`, which locks a gap.
-fn locks_missing_key(design: &Design, client: &ClientSettings, index: usize) -> bool {
+/// Returns whether the step with this index looks up an idempotency key after the snapshot of a MySQL transaction. It
+/// then sees another's key only with `FOR UPDATE`, which locks a gap.
+pub fn locks_missing_key(design: &Design, client: &ClientSettings, index: usize) -> bool {
     matches!(client.steps[index], ClientStep::Read { for_update: true, .. })
         && has_snapshot(&client.steps, index)
         && resource(design, client, index).is_some_and(|it| it.engine == Engine::Mysql && it.idempotency_key)

@@ -1,5 +1,6 @@
 //! What comes before the programs: changes to the schema, and comments that hold for every client.
 
+use locklab_edits::locks_missing_key;
 use locklab_history::{CellId, ClientStep};
 use locklab_i18n::{Text, tr};
 use locklab_resource::{KeyUse, ResourceStore, schema};
@@ -149,7 +150,12 @@ fn key_comments(side: &Side) -> Vec<Text> {
             _ if spec.kind.has_shared_runs() => None,
             _ => Some(tr!("-- Keep each key until after the last possible retry, including a manual one.")),
         });
-        for comment in meaning.into_iter().chain(lifetimes) {
+        // No edit brings this about, but the reader's own code may have it.
+        let locks_gap = |step| locks_missing_key(side.design, client.settings(), step);
+        let warning = (0..client.settings().steps.len())
+            .any(locks_gap)
+            .then(|| tr!("-- Not simulated: FOR UPDATE on a missing key locks a gap, where two inserts can deadlock."));
+        for comment in meaning.into_iter().chain(lifetimes).chain(warning) {
             if !comments.contains(&comment) {
                 comments.push(comment);
             }
