@@ -4,6 +4,8 @@ cd "$(dirname "$0")"
 version=${1:?usage: sh review.sh VERSION [locklab arguments]}
 env=target/$version
 shift
+# A failure before the review exits with 3, because 1 means that the lock has a defect.
+trap 'exit 3' EXIT
 
 # Installs exactly the given Python packages.
 install_python() {

@@ -21,6 +21,8 @@ mod review;
 mod screen;
 mod shards;
 #[cfg(unix)]
+mod starter_scripts;
+#[cfg(unix)]
 mod terminal;
 mod writing;
 
