@@ -25,6 +25,14 @@ jobs:
           "$RUNNER_TEMP/zig/bin/pip" install cargo-zigbuild==0.24.1 ziglang==0.17.1
           echo "$RUNNER_TEMP/zig/bin" >> "$GITHUB_PATH"
       - run: cargo --locked xtask dist
+      # Each runner builds for its own platform, so it can execute its binary.
+      - name: Run the README's first scenario
+        shell: bash
+        run: |
+          cd target/dist/locklab-*-"$(echo "$RUNNER_OS" | tr '[:upper:]' '[:lower:]')"
+          ./locklab run scenarios/expiry/gc-pause.toml --lang en | tee "$RUNNER_TEMP/report.txt"
+          expected=$(head -n 1 "$GITHUB_WORKSPACE/cli/tests/it/command/gc-pause.en.txt")
+          test "$(head -n 1 "$RUNNER_TEMP/report.txt")" = "$expected"
       - uses: actions/upload-artifact@v4
         with:
           name: dist-${{ matrix.os }}
