@@ -35,10 +35,10 @@ fn an_error_that_a_serial_order_has_too_is_no_race() {
 
 #[test]
 fn an_error_that_the_pause_alone_causes_is_no_race() {
-    // A has a deadline of 300 ms, and is paused for as long as B takes.
-    let action = "action = '[ $ACTOR = A ] || sleep 0.4; r GET n >/dev/null; start=$(date +%s%3N); \
-        r INCR n >/dev/null; [ $(($(date +%s%3N) - start)) -lt 300 ] && echo 200 || echo 500'";
-    let report = Case::new(&[action, "check = 'true'"]).report(3, &["--only", "pause:A2"]);
+    // A's pause includes B's sleep, so it outlasts the deadline. It is at the first step, because a slow reply to an
+    // earlier one would let B run before the pause.
+    let action = "action = 'sleep 0.15; with_deadline 150 r INCR n >/dev/null && echo 200 || echo 500'";
+    let report = Case::new(&[action, "check = 'true'"]).report(3, &["--only", "pause:A1"]);
     assert_eq!(count(&report, "fails-by-delay"), 1, "{report}");
 }
 

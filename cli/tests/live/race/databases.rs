@@ -1,12 +1,13 @@
 //! PostgreSQL and MariaDB: their steps, their rows, and `snapshot`.
 
 use std::fs;
+use std::io::{BufRead, BufReader, Write};
 use std::os::unix::process::CommandExt;
 use std::process::Stdio;
 
 use locklab_live_driver::testing::free_port;
 use rustix::process::{Pid, Signal, kill_process_group};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{Case, describe};
 use crate::cleanup::wait_until;
@@ -31,6 +32,23 @@ fn assert_survives_signals(database: &TestDatabase, case: &Case, dump: &str) {
     assert!(next.code == Some(2) && !next.stderr.contains("sesame"), "{}", next.stderr);
     shell(next.stderr.lines().find(|line| line.contains("restore_sql")).expect(&next.stderr));
     assert_eq!(database.query(dump), saved);
+}
+
+/// Returns the report of a replay that must find a race, and keeps A paused until `may_resume`. By itself, Locklab
+/// would resume A as soon as a slow reply makes B look blocked.
+fn replay_race(case: &Case, options: &[&str], may_resume: impl Fn() -> bool) -> Value {
+    let mut command = case.command(&[&["--stop", "--format", "json"], options].concat());
+    let mut replay = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let mut keyboard = replay.stdin.take().unwrap();
+    let mut prompts = BufReader::new(replay.stderr.take().unwrap()).lines().map(Result::unwrap);
+    writeln!(keyboard).unwrap();
+    assert!(prompts.by_ref().inspect(|line| eprintln!("{line}")).any(|line| line.contains("B has run")));
+    wait_until("A may resume", may_resume);
+    writeln!(keyboard).unwrap();
+    let output = replay.wait_with_output().unwrap();
+    let report = String::from_utf8(output.stdout).unwrap();
+    assert_eq!(output.status.code(), Some(1), "{report}");
+    serde_json::from_str(&report).unwrap()
 }
 
 fn assert_refused(case: &Case, options: &[&str], expected: &str) {
@@ -63,8 +81,9 @@ fn postgresql_is_labelled_compared_and_restored() {
     fs::write(case.path("sale.sql"), sale).unwrap();
 
     // The owner may not suspend foreign keys, as the superuser of the other runs may.
-    let report =
-        case.report(1, &["--only", "pause:A5", "--env", &format!("DATABASE_URL={}", url.replace("shop", "ann"))]);
+    let as_owner = format!("DATABASE_URL={}", url.replace("shop", "ann"));
+    let has_b_committed = || database.query("SELECT count(*) FROM orders") == "2\n";
+    let report = replay_race(&case, &["--only", "pause:A5", "--env", &as_owner], has_b_committed);
     assert_eq!(describe(&report["races"][0]), "pause: EVAL l .. COMMIT (released-before-commit)");
     assert_eq!(report["races"][0]["message"]["en"], "`orders`: 2 new rows, but 1 in either serial order");
     assert_eq!(report["requests"][0]["steps"], json!(["SET l", "BEGIN", "INSERT orders", "EVAL l", "COMMIT"]));

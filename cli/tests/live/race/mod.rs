@@ -59,7 +59,7 @@ impl Case {
     fn report(&self, code: i32, options: &[&str]) -> Value {
         let output = self.run(&[&["--format", "json"], options].concat());
         assert_eq!(output.code, Some(code), "{}{}", output.stdout, output.stderr);
-        serde_json::from_str(&output.stdout).unwrap()
+        serde_json::from_str(&output.stdout).expect(&output.stderr)
     }
 
     /// Describes the first race of a search, which must find one.

@@ -46,7 +46,9 @@ fn on_a_shared_connection_a_reply_is_held() {
 
 #[test]
 fn a_write_with_a_short_time_out_is_reached_through_the_previous_reply() {
-    let action = "action = 'sleep 0.6; n=$(r GET n); timeout 0.5 redis-cli -u $REDIS_URL SET n $((n + 1))'";
+    // Locklab takes a closed connection for a time-out only if the client has waited for 100 ms. The sleep is between
+    // the steps, because that gap also sets how slow a reply may be before a request looks blocked.
+    let action = "action = 'n=$(r GET n); sleep 0.2; time_out_other; r_with_time_out SET n $((n + 1))'";
     let race = &Case::new(&[action, COUNTER]).report(1, &[])["races"][0];
     assert!(race["replay"].as_str().unwrap().ends_with("--only pause:A1r"), "{race}");
 }
