@@ -170,7 +170,9 @@ fn a_mysql_listing_locks_no_missing_key() {
     .assert_eq(&String::from_iter(reads));
     // After a snapshot, only a locking read would see the key.
     let current = sale("begin, read, read for-update, write, commit");
-    assert!(!Options::new(&current).allows(&current.with([&Edit::WriteKey])));
+    let keyed = current.with([&Edit::WriteKey]);
+    assert!(!Options::new(&current).allows(&keyed));
+    assert!(format!("{:?}", DesignCode::new(&current, &keyed).unwrap()).contains("locks a gap"));
 }
 
 #[test]

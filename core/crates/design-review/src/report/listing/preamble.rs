@@ -9,6 +9,7 @@ use locklab_view::document::Medium;
 use super::client::Client;
 use super::job::{Usage, stored};
 use super::line::{Line, Row};
+use super::requests::uses_key;
 use super::side::Side;
 
 /// Returns the rows of the preamble. `lines` are those of all new programs.
@@ -151,7 +152,7 @@ fn key_comments(side: &Side) -> Vec<Text> {
             _ => Some(tr!("-- Keep each key until after the last possible retry, including a manual one.")),
         });
         // No edit brings this about, but the reader's own code may have it.
-        let locks_gap = |step| locks_missing_key(side.design, client.settings(), step);
+        let locks_gap = |step| locks_missing_key(side.design, client.settings(), step) && uses_key(client, step);
         let warning = (0..client.settings().steps.len())
             .any(locks_gap)
             .then(|| tr!("-- Not simulated: FOR UPDATE on a missing key locks a gap, where two inserts can deadlock."));

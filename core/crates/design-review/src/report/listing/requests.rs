@@ -18,7 +18,7 @@ pub(super) fn add(client: Client, step: usize, lines: &mut Lines) {
     if request.is_spare_read() {
         return;
     }
-    let template = Template { uses_key: request.skips_if_done() || request.exempts_repeats(), ..request.template() };
+    let template = Template { uses_key: uses_key(client, step), ..request.template() };
     let exchanges = template.exchanges();
     for (position, Exchange { verb, text, exits, needs_found_rows }) in exchanges.iter().enumerate() {
         lines.push(step, Line::statement(verb, text));
@@ -42,6 +42,12 @@ pub(super) fn add(client: Client, step: usize, lines: &mut Lines) {
     if template.access == Access::Read && template.spec.kind.is_filled_on_miss() {
         lines.push(step, Line::branch(Condition::CacheHit, client.stop(step, Action::Succeed)));
     }
+}
+
+/// Returns whether the client needs to know from a step's read if its key is recorded.
+pub(super) fn uses_key(client: Client, step: usize) -> bool {
+    let request = Request::new(client, step);
+    request.skips_if_done() || request.exempts_repeats()
 }
 
 /// Adds the checks of limits that the client itself makes before a step.
