@@ -98,11 +98,11 @@ pub(crate) fn guard_suits_store(resource: &ResourceSettings) -> Option<Problem> 
 }
 
 /// Checks that there is a Redis for a resource that is stored in one.
-pub(crate) fn store_suits_servers(resource: &ResourceSettings, topology: Option<&Topology>) -> Option<Problem> {
-    if resource.stored_in != ResourceStore::Redis || topology.is_none_or(Topology::is_one_redis) {
+fn store_suits_servers(resource: &ResourceSettings, topology: Option<&Topology>) -> Option<Problem> {
+    if resource.stored_in != ResourceStore::Redis || topology.is_none_or(Topology::is_redis) {
         return None;
     }
-    let problem = Problem::at_key("stored_in", tr!("`stored_in = \"redis\"` requires a single or replicated Redis"));
+    let problem = Problem::at_key("stored_in", tr!("`stored_in = \"redis\"` requires a lock on Redis"));
     let hint = tr!("remove `stored_in`, or set `redis = \"single\"` in [servers] and use a lock that runs on it");
     Some(problem.hint(hint))
 }

@@ -32,9 +32,6 @@ impl Scenario {
             if resource.stored_in == ResourceStore::Redis {
                 Section::Resource(index).check(rules::resource::guard_suits_store(resource))?;
             }
-            // In a run with a Redis lock, Redis replaces any other service.
-            let redis = topology.filter(|topology| topology.is_redis());
-            Section::Resource(index).check(rules::resource::store_suits_servers(resource, redis))?;
         }
         for (index, client) in self.clients.iter().enumerate() {
             let section = Section::Client(index);
