@@ -12,7 +12,7 @@ use std::sync::Arc;
 use locklab_history::KeyChange;
 
 use super::FailoverStep;
-use super::ProgramView;
+use super::{ProgramView, Submission, Wakeup};
 use locklab_application::{Delay, WorkerInput, WorkerOutput};
 use locklab_history::time::{EPOCH, LocalClock, LocalTime, Span, Time};
 use locklab_history::wire::{ClientId, Command, NodeId, Record, Records, Reply};
@@ -25,6 +25,12 @@ pub trait Backend {
 
     /// Whether real Sentinels or cluster nodes decide on failovers. Otherwise the world models their decisions.
     const DECIDES_FAILOVER: bool = false;
+
+    /// Whether the servers are a network away. The world then [submits](Backend::submit) its commands.
+    const IS_REMOTE: bool = false;
+
+    /// Says that the world now handles an event that was due at this time, so that a real clock can measure its lag.
+    fn note_due(&mut self, _due: Time) {}
 
     /// Advances to `now` and returns the time reached. A real-time backend sleeps and may overshoot.
     fn advance_to(&mut self, now: Time) -> Result<Time, Self::Error> {
@@ -80,6 +86,17 @@ pub trait Backend {
         _views: &[ProgramView],
     ) -> Result<Option<(ClientId, Time)>, Self::Error> {
         Ok(None)
+    }
+
+    /// Sends a command to a remote server, without waiting for it.
+    fn submit(&mut self, _submission: Submission) -> Result<(), Self::Error> {
+        unreachable!("only a remote backend gets submissions")
+    }
+
+    /// Waits for a server's event, for `until` or for `expiry`. The returned time reaches `expiry` only after
+    /// every command that ran before it has been reported, since one of them may be a renewal, and never passes it.
+    fn wait_for_servers(&mut self, _until: Option<Time>, _expiry: Time) -> Result<Wakeup, Self::Error> {
+        unreachable!("the world waits only for a remote backend")
     }
 
     /// Executes a command on a server.

@@ -11,6 +11,7 @@ use locklab_servers::redis::MemoryUsage;
 
 use super::overlap::stronger_message_fault;
 use super::queue::Rank;
+use super::remote::{Sender, Submission};
 use super::sink::Sink;
 use super::state::{DisconnectKind, Pending, Recovery};
 use super::world::World;
@@ -36,7 +37,22 @@ impl<B: Backend, S: Sink> World<B, S> {
             return self.begin_lasting_fault(fault);
         }
         self.report_displaced_duplicate(fault);
-        if !self.apply_fault(kind)? {
+        if B::IS_REMOTE
+            && let FaultKind::Operator { node, command } = kind
+        {
+            return self.backend.submit(Submission {
+                node: *node,
+                command: command.clone(),
+                sender: Sender::Operator(fault),
+            });
+        }
+        self.apply_or_report(fault)
+    }
+
+    /// Applies one of the plan's faults, and reports it if it has no effect.
+    pub(super) fn apply_or_report(&mut self, fault: usize) -> Result<(), B::Error> {
+        let plan = self.plan.clone();
+        if !self.apply_fault(&plan.faults[fault].kind)? {
             self.report_ineffective(fault, true);
         }
         Ok(())

@@ -16,6 +16,7 @@ use super::adversary::InjectionPoint;
 use super::backend::{Delivery, Executed, RecordChange, ServerCall, ServerResponse};
 use super::data::{DataRequest, DataResult};
 use super::queue::Rank;
+use super::remote::{Sender, Submission};
 use super::sink::Sink;
 use super::state::{Blocked, ClientItem, DisconnectKind, Message, Pending, ServerReply};
 use super::world::World;
@@ -49,6 +50,25 @@ impl<B: Backend, S: Sink> World<B, S> {
             self.queue.push(at, Rank::client(client), item);
             return Ok(());
         }
+        if B::IS_REMOTE {
+            let command = message.command.clone();
+            return self.backend.submit(Submission {
+                node,
+                command,
+                sender: Sender::Client { client, incarnation, message },
+            });
+        }
+        self.execute_request(client, incarnation, node, message)
+    }
+
+    /// Executes a client's command, records it and replies.
+    pub(super) fn execute_request(
+        &mut self,
+        client: ClientId,
+        incarnation: u32,
+        node: NodeId,
+        message: Message,
+    ) -> Result<(), B::Error> {
         self.command_count += 1;
         let Message { request, phase, ref command, .. } = message;
         let DataResult { executed, response: data } = match message.data.clone() {
@@ -191,7 +211,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 
     /// Sends the messages that a server produced on its own: replies to blocked commands, and pub/sub messages.
-    fn deliver(&mut self, node: NodeId, deliveries: Vec<Delivery>) -> Result<(), B::Error> {
+    pub(super) fn deliver(&mut self, node: NodeId, deliveries: Vec<Delivery>) -> Result<(), B::Error> {
         for Delivery { client, message, is_reply } in deliveries {
             // This step affects another client, so a search must not treat it as independent of that client's steps.
             self.mark_step_global();

@@ -144,6 +144,9 @@ impl<B: Backend, S: Sink> World<B, S> {
     ///
     /// Propagates backend errors.
     pub fn step(&mut self) -> Result<StepStatus, B::Error> {
+        if B::IS_REMOTE {
+            return self.step_remote();
+        }
         if self.backend.runs_programs()
             && let Some(progress) = self.step_programs()?
         {
@@ -162,19 +165,25 @@ impl<B: Backend, S: Sink> World<B, S> {
             return Ok(StepStatus::Finished(EndReason::TimeLimit));
         }
         // If the next event was an expiry, advancing time has already processed it.
-        if self.queue.next_time().is_none_or(|next| next > self.now) {
-            return Ok(StepStatus::Running);
+        if self.dispatch_if_due()? {
+            self.inject_triggered()?;
+            self.report_stored_values();
         }
+        Ok(StepStatus::Running)
+    }
+
+    /// Dispatches the next queued event, or returns `false` if its time has not come.
+    pub(super) fn dispatch_if_due(&mut self) -> Result<bool, B::Error> {
+        let Some(due) = self.queue.next_time().filter(|due| *due <= self.now) else { return Ok(false) };
+        self.backend.note_due(due);
         let item = self.pop();
         self.dispatch(item)?;
-        self.inject_triggered()?;
-        self.report_stored_values();
-        Ok(StepStatus::Running)
+        Ok(true)
     }
 
     /// Returns the next expiry if any client is still active. A run with an empty queue continues until then, so that
     /// the history shows a client waiting for a lock that has become free.
-    fn next_expiry_if_active(&self) -> Option<Time> {
+    pub(super) fn next_expiry_if_active(&self) -> Option<Time> {
         let any_active = self.clients.iter().any(|client| !client.is_inactive());
         (any_active && self.next_expiry != Time::NEVER).then_some(self.next_expiry)
     }
