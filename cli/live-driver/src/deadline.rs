@@ -62,3 +62,11 @@ pub fn wait_for(step: &str, mut is_done: impl FnMut() -> Result<bool, LiveError>
     }
     Ok(())
 }
+
+/// Applies `action` to each item on a thread of its own, so that round trips and timeouts do not add up.
+pub fn in_parallel<T: Send, R: Send>(items: impl IntoIterator<Item = T>, action: impl Fn(T) -> R + Sync) -> Vec<R> {
+    thread::scope(|scope| {
+        let jobs = Vec::from_iter(items.into_iter().map(|item| scope.spawn(|| action(item))));
+        jobs.into_iter().map(|job| job.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))).collect()
+    })
+}

@@ -99,6 +99,13 @@ impl Proxy {
             .ok_or_else(|| io::Error::new(io::ErrorKind::TimedOut, "no command received"))
     }
 
+    /// Returns the connection of a command. The client's process sends those of the lock, and the simulator those for
+    /// the data.
+    pub fn connection_of(&self, node: NodeId, command: &Arc<Command>) -> ConnectionId {
+        let sent = self.sent.iter().rev().find(|(sent, _)| Arc::ptr_eq(sent, command));
+        sent.map_or(ConnectionId::for_data(node), |(_, connection)| *connection)
+    }
+
     /// Sends a command to `server`, which stands for `node`, connecting first if necessary.
     pub fn forward(
         &mut self,
@@ -153,18 +160,13 @@ impl Proxy {
         self.connections.get(&id).is_some_and(|pair| pair.conversation.is_answered() && pair.replies.is_empty())
     }
 
-    /// Reads the reply to the last command. `SUBSCRIBE a b` gets one frame per channel, and these are returned as one
-    /// array. Returns `None` if the server has sent nothing for `timeout`.
+    /// Reads the reply to the last command. Returns `None` if the server has sent nothing for `timeout`.
     pub fn try_reply(&mut self, id: ConnectionId, timeout: Duration) -> Result<Option<Reply>, LiveError> {
         loop {
             // A connection that was reset during a blocking command has ended that command without a result.
             let Some(pair) = self.connections.get_mut(&id) else { return Ok(Some(Reply::NilArray)) };
             if pair.conversation.is_answered() {
-                let mut replies = std::mem::take(&mut pair.replies);
-                let has_frame_per_channel =
-                    pair.conversation.is_subscription() && matches!(replies.last(), Some(Reply::Array(_)));
-                let reply = if has_frame_per_channel { Some(Reply::Array(replies)) } else { replies.pop() };
-                return Ok(Some(reply.unwrap_or_else(|| Reply::Status("(no reply)".into()))));
+                return Ok(Some(pair.conversation.reply_from(std::mem::take(&mut pair.replies))));
             }
             if !self.receive(id, timeout)? {
                 return Ok(None);

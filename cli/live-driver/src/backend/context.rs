@@ -143,6 +143,10 @@ macro_rules! delegate_to_context {
             self.context.epoch()
         }
 
+        fn note_due(&mut self, due: Time) {
+            self.context.clock.note_due(due)
+        }
+
         fn spawn(&mut self, client: ClientId, incarnation: u32, holds: u32) -> Result<(), LiveError> {
             self.context.spawn(client, incarnation, holds)
         }

@@ -7,6 +7,7 @@ use locklab_core::time::{LocalClock, Span, Time};
 
 use crate::clock::source::Clock;
 use crate::error::LiveError;
+use crate::postgres::install::find_bin_dir;
 use crate::postgres::separate::SeparatePostgres;
 use crate::supervisor::Supervisor;
 
@@ -17,15 +18,17 @@ const MIN_DEADLOCK_TIMEOUT: Span = Span::from_millis(1);
 #[derive(Debug)]
 pub enum SeparateDatabase {
     Postgres(Box<SeparatePostgres>),
-    /// PostgreSQL has another isolation level, so it cannot stand in for MySQL. The simulator's model does.
-    SimulatedMysql(Box<Database>),
+    /// The simulator's model. MySQL always gets it, because PostgreSQL has another isolation level.
+    Simulated(Box<Database>),
 }
 
 impl SeparateDatabase {
+    /// Starts the database. One that `is_optional` is simulated if it is not installed.
     pub fn start(
         mut config: DatabaseConfig,
         clock: Clock,
         client_count: usize,
+        is_optional: bool,
         supervisor: &mut Supervisor,
     ) -> Result<SeparateDatabase, LiveError> {
         if let Clock::Wall { scale } = clock {
@@ -33,10 +36,10 @@ impl SeparateDatabase {
                 Span(config.deadlock_timeout.0 / u64::from(scale.max(1))).max(MIN_DEADLOCK_TIMEOUT);
         }
         Ok(match config.engine {
-            Engine::Postgres => {
+            Engine::Postgres if !is_optional || find_bin_dir().is_ok() => {
                 SeparateDatabase::Postgres(Box::new(SeparatePostgres::start(config, clock, client_count, supervisor)?))
             }
-            Engine::Mysql => SeparateDatabase::SimulatedMysql(Box::new(Database::new(config))),
+            Engine::Postgres | Engine::Mysql => SeparateDatabase::Simulated(Box::new(Database::new(config))),
         })
     }
 
@@ -44,7 +47,7 @@ impl SeparateDatabase {
     pub fn drive(&mut self, now: Time, action: DatabaseAction<'_>) -> Result<Executed, LiveError> {
         match self {
             SeparateDatabase::Postgres(server) => server.drive(now, action),
-            SeparateDatabase::SimulatedMysql(model) => Ok(action.simulate(model, now)),
+            SeparateDatabase::Simulated(model) => Ok(action.simulate(model, now)),
         }
     }
 
@@ -52,7 +55,7 @@ impl SeparateDatabase {
     pub fn deadline(&self, now: Time) -> Option<Time> {
         match self {
             SeparateDatabase::Postgres(server) => server.deadline(now),
-            SeparateDatabase::SimulatedMysql(model) => model.next_deadline(&LocalClock::default(), now),
+            SeparateDatabase::Simulated(model) => model.next_deadline(&LocalClock::default(), now),
         }
     }
 }

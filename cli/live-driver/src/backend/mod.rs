@@ -3,10 +3,12 @@
 mod context;
 mod database;
 mod redis;
+mod remote;
 mod service;
 
 pub use context::{Clients, LiveContext};
 pub use database::SeparateDatabase;
+pub use remote::RemoteBackend;
 pub use service::ServiceBackend;
 
 pub use self::redis::RedisBackend;

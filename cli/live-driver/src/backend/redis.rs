@@ -1,4 +1,4 @@
-//! The simulator backend for real Redis servers.
+//! The simulator backend for the Redis servers that Locklab starts.
 //!
 //! The simulator decides when each message arrives. The proxy holds a command until then, and the server's clock is set
 //! to the simulated time before the command runs. On the virtual clock, a live run therefore matches the simulation to
@@ -25,7 +25,6 @@ use super::context::{Clients, LiveContext, delegate_to_context};
 use crate::clock::source::ClockSource;
 use crate::deadline::{POLL_INTERVAL, wait_for};
 use crate::error::LiveError;
-use crate::net::heartbeat::Heartbeat;
 use crate::proxy::Proxy;
 use crate::redis::deployment::LiveDeployment;
 use crate::redis::deployment::sentinel::Sentinels;
@@ -43,15 +42,12 @@ pub struct RedisBackend {
     nodes: Vec<Node>,
     /// Present if Locklab has started Sentinels or a cluster.
     deployment: Option<LiveDeployment>,
-    /// Health checks, present only with external servers.
-    heartbeat: Option<Heartbeat>,
     pub context: LiveContext,
 }
 
 impl RedisBackend {
-    pub fn new(ServerGroup { nodes, deployment, heartbeat }: ServerGroup, mut context: LiveContext) -> RedisBackend {
-        context.server_clock_offset = nodes[0].clock_offset();
-        RedisBackend { nodes, deployment, heartbeat, context }
+    pub fn new(ServerGroup { nodes, deployment }: ServerGroup, context: LiveContext) -> RedisBackend {
+        RedisBackend { nodes, deployment, context }
     }
 
     fn proxy(&mut self, client: ClientId) -> &mut Proxy {
@@ -152,29 +148,18 @@ impl RedisBackend {
     ) -> Result<ServerResponse, LiveError> {
         let Some(client) = client else { return self.node(node).run_as_operator(command).map(ServerResponse::Reply) };
         let connection = self.forward(node, client, command)?;
-        let mut response = self.read_response(node, client, command, connection)?;
-        if let ServerResponse::Reply(reply) = &mut response {
-            self.node(node).prepare_reply(reply)?;
-        }
-        Ok(response)
+        self.read_response(node, client, command, connection)
     }
 
     /// Forwards a client's command to a server. Returns its connection.
     fn forward(&mut self, node: NodeId, client: ClientId, command: &Arc<Command>) -> Result<ConnectionId, LiveError> {
-        let sent = self.proxy(client).sent.iter().rev().find(|(sent, _)| Arc::ptr_eq(sent, command));
-        // The client's process sends the lock's commands. Those for the data come from the simulator.
-        let connection = sent.map_or(ConnectionId::for_data(node), |(_, connection)| *connection);
-        let mut commands = self.node(node).route(client, connection, command)?;
+        let connection = self.proxy(client).connection_of(node, command);
+        let server = self.node(node).endpoint().clone();
         if self.needs_read_only(node) {
-            commands.insert(0, (self.node(node).endpoint().clone(), Command::new(["READONLY"])));
+            self.proxy(client).forward(connection, node, &server, &Command::new(["READONLY"]))?;
+            self.reply(node, client, connection)?;
         }
-        // Only the last reply is for the client, so discard those to the commands before it.
-        for (index, (server, command)) in commands.iter().enumerate() {
-            if index > 0 {
-                self.reply(node, client, connection)?;
-            }
-            self.proxy(client).forward(connection, node, server, command)?;
-        }
+        self.proxy(client).forward(connection, node, &server, command)?;
         Ok(connection)
     }
 
@@ -228,7 +213,6 @@ impl RedisBackend {
                 deliveries.extend(pushes.map(|message| Delivery { client, message, is_reply: false }));
             }
         }
-        deliveries.iter_mut().try_for_each(|delivery| self.node(node).prepare_reply(&mut delivery.message))?;
         Ok(deliveries)
     }
 }
@@ -254,9 +238,6 @@ impl Backend for RedisBackend {
     }
 
     fn advance_to(&mut self, now: Time) -> Result<Time, LiveError> {
-        if let Some(heartbeat) = &self.heartbeat {
-            heartbeat.sleep(self.context.clock.time_until(now))?;
-        }
         self.with_deployment(|deployment, nodes| deployment.advance_to(nodes, now))?;
         Ok(self.context.clock.wait_until(now))
     }
@@ -274,7 +255,8 @@ impl Backend for RedisBackend {
         // A failed cluster must reject a client's reads. They are allowed again below, for the driver's own queries.
         self.allow_reads_while_down(node, false)?;
         let response = self.run_command(node, client, command);
-        let response = response.map_err(|error| explain_timeout(error, command, &self.node(node).upstreams()))?;
+        let response = response
+            .map_err(|error| explain_timeout(error, command, std::slice::from_ref(self.node(node).endpoint())))?;
         if let ServerResponse::Reply(reply) = &response {
             self.node(node).check_allowed(command, reply)?;
         }
@@ -302,9 +284,7 @@ impl Backend for RedisBackend {
         let (_, connection) = blocked.remove(position.ok_or_else(unknown)?);
         let reply = self.await_acknowledgements(at.node, acknowledged.unwrap_or(0), client, connection)?;
         self.sync_clock(at);
-        let mut reply = reply.map_or_else(|| self.reply(at.node, client, connection), Ok)?;
-        self.node(at.node).prepare_reply(&mut reply)?;
-        Ok(reply)
+        reply.map_or_else(|| self.reply(at.node, client, connection), Ok)
     }
 
     fn disconnect(&mut self, at: NodeContext<'_>, client: ClientId) -> Result<Executed, LiveError> {
@@ -315,9 +295,9 @@ impl Backend for RedisBackend {
         if self.sentinels(node).is_some() {
             return Ok(Executed::default());
         }
-        let servers = self.node(node).upstreams();
+        let server = self.node(node).endpoint().clone();
         let proxy = self.proxy(client);
-        servers.iter().for_each(|server| proxy.close_upstream(server));
+        proxy.close_upstream(&server);
         proxy.blocked.retain(|(server, _)| *server != node);
         proxy.listening.retain(|(server, _)| *server != node);
         Ok(Executed::default())

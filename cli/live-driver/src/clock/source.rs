@@ -42,7 +42,7 @@ pub fn unix_micros() -> i64 {
 }
 
 impl ClockSource {
-    /// Creates a wall clock that starts at the first call to `wait_until` or `time_until`.
+    /// Creates a wall clock that starts at the first call to `start`, `wait_until` or `time_until`.
     pub fn wall() -> ClockSource {
         ClockSource::Wall { start: None, lag: Duration::ZERO }
     }
@@ -55,16 +55,21 @@ impl ClockSource {
         }
     }
 
+    /// Starts the clock, unless it is running.
+    pub fn start(&mut self) {
+        self.time_until(Time::START);
+    }
+
     /// Sleeps until `planned` and returns the actual time.
     pub fn wait_until(&mut self, planned: Time) -> Time {
-        let ClockSource::Wall { start, lag } = self else { return planned };
-        let due = Duration::from_micros(planned.0);
-        let elapsed = start.get_or_insert_with(Start::now).instant.elapsed();
-        match due.checked_sub(elapsed) {
-            Some(remaining) => thread::sleep(remaining),
-            None => *lag = (elapsed - due).max(*lag),
-        }
+        self.note_due(planned);
+        thread::sleep(self.time_until(planned));
         self.now(planned)
+    }
+
+    /// Records the lag of an event that was `due` then, and is handled now.
+    pub fn note_due(&mut self, due: Time) {
+        self.record_stall(Duration::from_micros(self.now(due).since(due).micros()));
     }
 
     /// Returns the real time that remains until `planned`, which is zero on the virtual clock.

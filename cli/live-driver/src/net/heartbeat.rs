@@ -4,7 +4,6 @@ use std::sync::mpsc::{self, Receiver};
 use std::thread;
 use std::time::Duration;
 
-use crate::deadline::Deadline;
 use crate::error::LiveError;
 
 const INTERVAL: Duration = Duration::from_millis(250);
@@ -30,12 +29,8 @@ impl Heartbeat {
         Heartbeat(receiver)
     }
 
-    /// Sleeps for `duration`, but fails as soon as a check does.
-    pub fn sleep(&self, duration: Duration) -> Result<(), LiveError> {
-        let deadline = Deadline::after(duration);
-        while let Ok(result) = self.0.recv_timeout(deadline.remaining()) {
-            result?;
-        }
-        Ok(())
+    /// Fails if a check has failed since the last call.
+    pub fn check(&self) -> Result<(), LiveError> {
+        self.0.try_iter().collect()
     }
 }

@@ -1,11 +1,13 @@
 //! The errors that are specific to Redis servers and deployments.
 
+use std::collections::BTreeSet;
 use std::fmt::Display;
 
 use locklab_core::i18n::Text;
 use locklab_core::tr;
 
 use crate::error::{LiveError, LiveErrorKind, tls};
+use crate::net::endpoint::shell_word;
 use crate::net::url::UrlError;
 
 pub fn invalid_url(error: UrlError) -> LiveError {
@@ -92,6 +94,23 @@ pub fn duplicate_server(first: &str, second: impl Display) -> LiveError {
     let cause = tr!("it leads to the same server as {first}", first);
     let hint = tr!("Redlock needs independent servers; for a cluster or Sentinel, one --redis is enough");
     LiveError::unusable(second, cause, hint).with_kind(LiveErrorKind::InvalidInput)
+}
+
+/// Reports the ACL `rules` that a user lacks.
+pub fn missing_permissions(server: impl Display, user: &str, rules: &BTreeSet<String>) -> LiveError {
+    let lacks_pattern = rules.iter().any(|rule| !rule.starts_with('+'));
+    let (user, rules) = (shell_word(user), Vec::from_iter(rules.iter().map(String::as_str)).join(" "));
+    let mut hint = tr!("an administrator can add them with `ACL SETUSER {user} {rules}`", user, rules);
+    if lacks_pattern {
+        hint = tr!("{hint}; if this user has `~team:* &team:*` instead, run with `--key-prefix team:`", hint);
+    }
+    let cause = tr!("the user {user} lacks the ACL rules `{rules}` (NOPERM); nothing was written", user, rules);
+    LiveError::unusable(server, cause, hint)
+}
+
+pub fn lost_reply(server: impl Display) -> LiveError {
+    let cause = tr!("it closed a connection before its reply about the data");
+    LiveError::unusable(server, cause, tr!("check the server's log, and retry when it accepts commands"))
 }
 
 /// Reports an error reply to a command that the driver depends on.

@@ -17,26 +17,21 @@ use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply};
 use super::access::{self, ServerAccess};
 use super::connection::RedisConnection;
 use super::endpoint::RedisEndpoint;
-use super::external::keyspace::Keyspace;
 use super::observer::{KeyObserver, ObservedKeys};
 use super::relay::{Limit, Relay};
 use super::server::{RedisServer, start_replication};
 use crate::clock::source::ClockSource;
 use crate::deadline::wait_for;
 use crate::error::LiveError;
-use crate::resp::connection::ConnectionId;
 
-/// A local or external Redis server.
+/// A Redis server that the run has started.
 #[derive(Debug)]
 pub struct Node {
     endpoint: RedisEndpoint,
-    /// `None` for an external server.
-    process: Option<RedisServer>,
+    process: RedisServer,
     /// The driver's connections to a local server. `None` while the server is down.
     connections: Option<NodeConnections>,
     observer: KeyObserver,
-    /// The run's keys on an external server, and the connections to it. `None` for a local server.
-    keyspace: Option<Keyspace>,
     /// The server offset that corresponds to offset 0.
     base_offset: i64,
     /// The most recently read replication offset.
@@ -79,77 +74,33 @@ struct ReplicationLink {
 }
 
 impl Node {
-    /// Wraps a server that the run started.
-    pub fn local(server: RedisServer, scope: ObservedKeys, clock_source: &ClockSource) -> Result<Node, LiveError> {
-        let is_wall_clock = matches!(clock_source, ClockSource::Wall { .. });
-        let node = Node::new(server.endpoint(), KeyObserver::new(scope, is_wall_clock));
-        Ok(Node { connections: Some(NodeConnections::open(&server)?), process: Some(server), ..node })
-    }
-
-    /// Wraps the run's part of an external deployment.
-    pub fn external(keyspace: Keyspace) -> Node {
-        let is_wall_clock = true;
-        let node =
-            Node::new(keyspace.deployment.seed.endpoint.clone(), KeyObserver::new(ObservedKeys::Run, is_wall_clock));
-        Node { keyspace: Some(keyspace), ..node }
-    }
-
-    /// Returns the commands to forward for a client's command, each with its server. See [`Keyspace::route`].
-    pub fn route(
-        &mut self,
-        client: ClientId,
-        connection: ConnectionId,
-        command: &Command,
-    ) -> Result<Vec<(RedisEndpoint, Command)>, LiveError> {
-        match &mut self.keyspace {
-            Some(keyspace) => keyspace.route(client, connection, command),
-            None => Ok(vec![(self.endpoint.clone(), command.clone())]),
-        }
-    }
-
-    /// Returns every server that [`route`](Self::route) can choose.
-    pub fn upstreams(&self) -> Vec<RedisEndpoint> {
-        self.keyspace.as_ref().map_or_else(|| vec![self.endpoint.clone()], |keyspace| keyspace.deployment.endpoints())
-    }
-
-    /// Prepares a forwarded command's reply for the client. See [`Keyspace::prepare_reply`].
-    pub fn prepare_reply(&mut self, reply: &mut Reply) -> Result<(), LiveError> {
-        self.keyspace.as_mut().map_or(Ok(()), |keyspace| keyspace.prepare_reply(reply))
-    }
-
-    fn new(endpoint: RedisEndpoint, observer: KeyObserver) -> Node {
-        Node {
-            endpoint,
-            process: None,
-            connections: None,
-            observer,
-            keyspace: None,
+    pub fn new(server: RedisServer, scope: ObservedKeys, clock_source: &ClockSource) -> Result<Node, LiveError> {
+        Ok(Node {
+            endpoint: server.endpoint(),
+            connections: Some(NodeConnections::open(&server)?),
+            process: server,
+            observer: KeyObserver::new(scope, matches!(clock_source, ClockSource::Wall { .. })),
             base_offset: 0,
             offset: 0,
             journal: Vec::new(),
             replication: None,
             former_links: Vec::new(),
-        }
+        })
     }
 
     /// Returns the process id of a running local server.
     pub fn process_id(&self) -> Option<u32> {
-        self.process.as_ref().and_then(RedisServer::process_id)
+        self.process.process_id()
     }
 
     pub fn endpoint(&self) -> &RedisEndpoint {
         &self.endpoint
     }
 
-    /// Returns how far an external server's clock is ahead of this machine's, in microseconds.
-    pub fn clock_offset(&self) -> i64 {
-        self.keyspace.as_ref().map_or(0, Keyspace::clock_offset)
-    }
-
     /// Sets the server's clock to its simulated time or, on the wall clock, to its simulated offset.
     pub fn sync_clock(&mut self, at: NodeContext<'_>, clock_source: &ClockSource) {
-        self.observer.clock_shift = clock_source.epoch() + self.clock_offset() - EPOCH;
-        let Some(clock) = self.process.as_ref().and_then(RedisServer::clock) else { return };
+        self.observer.clock_shift = clock_source.epoch() - EPOCH;
+        let Some(clock) = self.process.clock() else { return };
         match clock_source {
             ClockSource::Virtual => clock.freeze(at.local().wall),
             ClockSource::Wall { .. } => clock.set_offset(at.clock.offset_at(at.now)),
@@ -158,26 +109,23 @@ impl Node {
 
     /// Runs one of the driver's own commands.
     pub fn command(&mut self, args: &[&str]) -> Result<Reply, LiveError> {
-        match &mut self.keyspace {
-            Some(keyspace) => keyspace.run(&Command::new(args)),
-            None => self.connection()?.command(args),
-        }
+        self.connection()?.command(args)
     }
 
     /// Runs a setup command or the command of a fault.
     pub fn run_as_operator(&mut self, command: &Command) -> Result<Reply, LiveError> {
-        match &mut self.keyspace {
-            Some(keyspace) => keyspace.run(command),
-            None if access::is_fault_setting(command) => self.connection()?.run(command),
-            None => self.connections()?.operator.run(command),
+        if access::is_fault_setting(command) {
+            self.connection()?.run(command)
+        } else {
+            self.connections()?.operator.run(command)
         }
     }
 
     /// Fails if this is a restricted server, and it has denied `command` or a command that its script called.
     pub fn check_allowed(&mut self, command: &Command, reply: &Reply) -> Result<(), LiveError> {
-        match self.process.as_ref().map(RedisServer::access) {
-            Some(ServerAccess::Restricted) => access::check_allowed(self.connection()?, command, reply),
-            Some(ServerAccess::Unrestricted) | None => Ok(()),
+        match self.process.access() {
+            ServerAccess::Restricted => access::check_allowed(self.connection()?, command, reply),
+            ServerAccess::Unrestricted => Ok(()),
         }
     }
 
@@ -196,11 +144,8 @@ impl Node {
         client: Option<ClientId>,
         removal: KeyChange,
     ) -> Result<Vec<RecordChange>, LiveError> {
-        let snapshot = match (&mut self.keyspace, &mut self.connections) {
-            (Some(keyspace), _) => keyspace.snapshot()?,
-            (None, Some(connections)) => self.observer.take_snapshot(&mut connections.observer)?,
-            (None, None) => return Err(server_down(&self.endpoint)),
-        };
+        let connections = self.connections.as_mut().ok_or_else(|| server_down(&self.endpoint))?;
+        let snapshot = self.observer.take_snapshot(&mut connections.observer)?;
         Ok(self.observer.observe(snapshot, at, client, removal))
     }
 
@@ -248,7 +193,7 @@ impl Node {
         master: &mut Node,
         route: Option<impl FnOnce(SocketAddr)>,
     ) -> Result<(), LiveError> {
-        let relay = Relay::open(master.local_process()?.address()).map_err(LiveError::listen)?;
+        let relay = Relay::open(master.process().address()).map_err(LiveError::listen)?;
         self.leave_master();
         if let Some(route) = route {
             route(relay.address());
@@ -256,7 +201,7 @@ impl Node {
             self.former_links.retain(|link| link.master != master_id);
             wait_for("replica sync", || Ok(relay.forwarded() > 0 && self.is_master_link_up()?))?;
         } else {
-            start_replication(self.local_process()?, relay.address(), master.local_process()?)?;
+            start_replication(self.process(), relay.address(), master.process())?;
         }
         let applied = master.offset()?;
         // After a full sync, a replica has the same server offsets as its master.
@@ -343,14 +288,12 @@ impl Node {
     pub fn crash(&mut self) {
         self.connections = None;
         self.leave_master();
-        if let Some(process) = &mut self.process {
-            process.crash();
-        }
+        self.process.crash();
     }
 
     /// Restarts the server, with or without its data.
     pub fn restart(&mut self, data_kept: bool) -> Result<(), LiveError> {
-        let process = self.process.as_mut().ok_or_else(|| not_local(&self.endpoint))?;
+        let process = &mut self.process;
         if !data_kept {
             process.delete_data()?;
         }
@@ -386,8 +329,8 @@ impl Node {
         Ok(acked.filter(|acked| *acked >= target).count())
     }
 
-    pub fn local_process(&self) -> Result<&RedisServer, LiveError> {
-        self.process.as_ref().ok_or_else(|| not_local(&self.endpoint))
+    pub fn process(&self) -> &RedisServer {
+        &self.process
     }
 
     /// Returns the privileged connection. See [`RedisServer::connect`].
@@ -415,10 +358,6 @@ impl ReplicationLink {
 
 fn signed(count: u64) -> i64 {
     i64::try_from(count).expect("replication offsets fit in i64")
-}
-
-fn not_local(server: &RedisEndpoint) -> LiveError {
-    LiveError::internal(format!("cannot control the external server {server}"))
 }
 
 fn server_down(server: &RedisEndpoint) -> LiveError {

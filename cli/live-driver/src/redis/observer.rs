@@ -18,34 +18,20 @@ use locklab_core::wire::{Bytes, ClientId, Command, Record, RecordValue, Records,
 use super::connection::{RedisConnection, items};
 use crate::error::LiveError;
 
-/// Returns `{now_ms, expired_keys or -1, {{key, type, expiry_ms, value}, ...}}` for the keys in `ARGV`, or for all keys
-/// if it is empty. First touches the keys in the script's `KEYS` table. Falls back to `PTTL` before Redis 7.
-/// A cluster replica cannot read a key before it has learned that its master owns the slot, so that key is left out.
-const SNAPSHOT_SCRIPT: &str = "\
+/// Returns `{now_ms, expired_keys or -1, {{key, type, expiry_ms, value}, ...}}` for all keys. First touches the keys in
+/// the script's `KEYS` table.
+const SNAPSHOT_SCRIPT: &str = concat!(
+    include_str!("read_key.lua"),
+    "\
 for _, key in ipairs(KEYS) do redis.call('EXISTS', key) end
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
-local function expiry(key)
-  local at = redis.pcall('PEXPIRETIME', key)
-  if type(at) == 'number' then return at end
-  local left = redis.call('PTTL', key)
-  return left < 0 and left or now + left
-end
 local found = {}
-for _, key in ipairs(#ARGV > 0 and ARGV or redis.call('KEYS', '*')) do
-  local kind = (#ARGV > 0 and redis.call or redis.pcall)('TYPE', key).ok or 'none'
-  local value = ''
-  if kind == 'string' then value = redis.call('GET', key)
-  elseif kind == 'hash' then value = redis.call('HGETALL', key)
-  elseif kind == 'list' then value = redis.call('LRANGE', key, 0, -1)
-  elseif kind == 'set' then value = redis.call('SMEMBERS', key)
-  elseif kind == 'zset' then value = redis.call('ZRANGE', key, 0, -1, 'WITHSCORES')
-  end
-  if kind ~= 'none' then found[#found + 1] = {key, kind, expiry(key), value} end
-end
+for _, key in ipairs(redis.call('KEYS', '*')) do found[#found + 1] = read_key(key) end
 local stats = redis.pcall('INFO', 'stats')
 local expired = type(stats) == 'string' and stats:match('expired_keys:(%d+)') or -1
-return {now, tonumber(expired), found}";
+return {now, tonumber(expired), found}"
+);
 
 /// How much two readings of the same expiry time can differ if they come from `PTTL` while the clock is running.
 const JITTER: Duration = Duration::from_millis(5);
@@ -88,8 +74,10 @@ impl KeyState {
 }
 
 /// The state of the observed keys at one time.
-#[derive(Default)]
+#[derive(Debug)]
 pub struct KeyStates {
+    /// The keys that were read, present or not. `None` stands for all.
+    scope: Option<BTreeSet<String>>,
     keys: BTreeMap<String, KeyState>,
     /// The `expired_keys` counter, if the server reports it.
     expired_count: Option<u64>,
@@ -98,30 +86,36 @@ pub struct KeyStates {
 }
 
 impl KeyStates {
-    /// Returns the command that touches the keys in `touched`, then reads `keys` (all keys if that is empty).
-    pub fn command(touched: &[Bytes], keys: &[Bytes]) -> Command {
+    /// Returns the command that touches the keys in `touched`, then reads all keys.
+    fn command(touched: &[Bytes]) -> Command {
         let head = ["EVAL", SNAPSHOT_SCRIPT, &touched.len().to_string()].map(Bytes::from);
-        head.iter().chain(touched).chain(keys).cloned().collect()
+        head.iter().chain(touched).cloned().collect()
     }
 
     /// Parses the reply to [`command`](Self::command).
-    pub fn parse(reply: &Reply) -> Result<KeyStates, LiveError> {
+    fn parse(reply: &Reply) -> Result<KeyStates, LiveError> {
         let unexpected = || LiveError::internal(format!("unexpected reply to the snapshot script: {reply}"));
         let [Reply::Integer(now), Reply::Integer(expired), Reply::Array(keys)] = items(reply) else {
             return Err(unexpected());
         };
         let keys = keys.iter().map(parse_key).collect::<Option<_>>().ok_or_else(unexpected)?;
-        Ok(KeyStates { keys, expired_count: u64::try_from(*expired).ok(), now: *now })
+        Ok(KeyStates { scope: None, keys, expired_count: u64::try_from(*expired).ok(), now: *now })
     }
 
-    /// Adds another hash slot's snapshot, correcting its times for a server clock that is `lag` milliseconds behind.
-    pub fn merge(&mut self, mut other: KeyStates, lag: i64) {
-        for state in other.keys.values_mut() {
+    /// Parses what `read_key.lua` has `found` of the keys in `names` at `now`, in Unix milliseconds. All times are
+    /// corrected for a server clock that is `lag` milliseconds behind.
+    pub fn of_some(names: &[Reply], found: &[Reply], now: i64, lag: i64) -> Option<KeyStates> {
+        let mut keys: BTreeMap<_, _> = found.iter().map(parse_key).collect::<Option<_>>()?;
+        for state in keys.values_mut() {
             state.expires_at = state.expires_at.map(|expiry| expiry.saturating_add(lag));
         }
-        self.keys.append(&mut other.keys);
-        self.expired_count = other.expired_count.map(|count| count.saturating_add(self.expired_count.unwrap_or(0)));
-        self.now = other.now.saturating_add(lag);
+        let scope = Some(names.iter().map(text).collect());
+        Some(KeyStates { scope, keys, expired_count: None, now: now.saturating_add(lag) })
+    }
+
+    /// Returns the last millisecond in which all of the keys exist.
+    pub fn first_expiry(&self) -> Option<i64> {
+        self.keys.values().filter_map(|state| state.expires_at).min()
     }
 }
 
@@ -164,6 +158,10 @@ impl KeyObserver {
         client: Option<ClientId>,
         removal: KeyChange,
     ) -> Vec<RecordChange> {
+        if let Some(scope) = &snapshot.scope {
+            let unread = self.keys.iter().filter(|(key, _)| !scope.contains(*key));
+            snapshot.keys.extend(unread.map(|(key, state)| (key.clone(), state.clone())));
+        }
         if self.is_wall_clock {
             for (key, state) in &mut snapshot.keys {
                 if let Some(before) = self.keys.get(key) {
@@ -209,8 +207,19 @@ impl KeyObserver {
 
     /// Returns whether the last snapshot has a key that should have expired by `at`.
     pub fn has_overdue(&self, at: NodeContext<'_>) -> bool {
-        let now = (self.clock_shift + at.local().wall).div_euclid(1_000);
+        let now = self.server_millis(at);
         self.keys.values().any(|state| state.expires_at.is_some_and(|expiry| expiry < now))
+    }
+
+    /// Forgets the keys that should have expired by `at`, without asking the server.
+    pub fn forget_overdue(&mut self, at: NodeContext<'_>) {
+        let now = self.server_millis(at);
+        self.keys.retain(|_, state| state.expires_at.is_none_or(|expiry| expiry >= now));
+        self.origins.retain(|key, _| self.keys.contains_key(key));
+    }
+
+    fn server_millis(&self, at: NodeContext<'_>) -> i64 {
+        (self.clock_shift + at.local().wall).div_euclid(1_000)
     }
 
     /// Returns the records of the last snapshot.
@@ -251,7 +260,7 @@ impl KeyObserver {
             }
             connection.command(&["ASKING"])?;
         }
-        KeyStates::parse(&connection.run(&KeyStates::command(&touched, &[]))?)
+        KeyStates::parse(&connection.run(&KeyStates::command(&touched))?)
     }
 
     /// Returns the keys that expired since the last snapshot.
@@ -259,7 +268,7 @@ impl KeyObserver {
     /// The candidates are the keys whose expiry time has passed and that are now missing or replaced. If the server's
     /// `expired_keys` counter grew by n, the n with the earliest expiry are chosen. Without the counter, all are.
     fn expired_keys(&self, snapshot: &KeyStates) -> BTreeSet<String> {
-        // On an external server, the counter also counts other users' keys, so it cannot tell a renewal from an expiry
+        // On an external server, the counter would count other users' keys, so nothing tells a renewal from an expiry
         // followed by a new `SET`. There, a key counts as replaced only if its value has changed.
         let is_replaced = |old: &KeyState, new: &KeyState| match self.scope {
             ObservedKeys::All | ObservedKeys::ClusterNode => old != new,

@@ -14,7 +14,7 @@ pub fn may_run_script(command: &Command) -> bool {
 
 /// Replaces the `error` of a command that got no reply, if one of `servers` is still running its script.
 pub fn explain_timeout(error: LiveError, command: &Command, servers: &[RedisEndpoint]) -> LiveError {
-    if error.kind != LiveErrorKind::Unreachable || !may_run_script(command) {
+    if !matches!(error.kind, LiveErrorKind::Unreachable | LiveErrorKind::Refused) || !may_run_script(command) {
         return error;
     }
     servers.iter().find(|server| is_busy(server)).map_or(error, blocked_by_script)

@@ -1,4 +1,4 @@
-//! The Redis servers of a run.
+//! The Redis servers that a run starts.
 //!
 //! The *shim* is the preloaded library through which the driver sets a local server's clock.
 
@@ -14,7 +14,6 @@ use locklab_core::wire::NodeId;
 use super::access::ServerAccess;
 use super::deployment::sentinel::Sentinels;
 use super::deployment::{CLUSTER_HEAD_START, LiveDeployment};
-use super::external::keyspace::Keyspace;
 use super::node::Node;
 use super::observer::ObservedKeys;
 use super::server::{LivePersistence, RedisProgram, RedisServer};
@@ -22,7 +21,6 @@ use crate::clock::shim::{ServerClock, Shim};
 use crate::clock::source::ClockSource;
 use crate::clock::{has_clock_faults, install_shim, shim_unavailable};
 use crate::error::LiveError;
-use crate::net::heartbeat::Heartbeat;
 
 /// Running servers with replication established.
 #[derive(Debug)]
@@ -30,21 +28,9 @@ pub struct ServerGroup {
     pub nodes: Vec<Node>,
     /// The network, clocks and Sentinels of local servers that fail over by themselves (Sentinel or Cluster).
     pub deployment: Option<LiveDeployment>,
-    /// The background health checks of external servers.
-    pub heartbeat: Option<Heartbeat>,
 }
 
 impl ServerGroup {
-    /// Uses the run's part of each external deployment as one node.
-    pub fn external(keyspaces: Vec<Keyspace>) -> Result<ServerGroup, LiveError> {
-        let mut checks = Vec::new();
-        for keyspace in &keyspaces {
-            checks.extend(keyspace.deployment.health_checks()?);
-        }
-        let nodes = keyspaces.into_iter().map(Node::external).collect();
-        Ok(ServerGroup { nodes, deployment: None, heartbeat: Some(Heartbeat::start(checks)) })
-    }
-
     /// Starts a plan's servers in `dir`.
     pub fn launch(
         redis: &RedisProgram,
@@ -69,7 +55,7 @@ impl ServerGroup {
                 node.command(&["CONFIG", "SET", "maxmemory", "1"])?;
             }
         }
-        Ok(ServerGroup { nodes, deployment, heartbeat: None })
+        Ok(ServerGroup { nodes, deployment })
     }
 
     /// Returns the process ids of the local servers and Sentinels.
@@ -114,7 +100,7 @@ fn start_nodes(
         // Only database 0 is observed, so a lock must not be able to select another.
         args.extend(["--databases", "1"].map(String::from));
         let scope = if plan.replication.is_cluster() { ObservedKeys::ClusterNode } else { ObservedKeys::All };
-        Node::local(start(redis, dir.join(&name), persistence, args, clock)?, scope, clock_source)
+        Node::new(start(redis, dir.join(&name), persistence, args, clock)?, scope, clock_source)
     });
     servers.collect()
 }

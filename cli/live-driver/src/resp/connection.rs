@@ -72,6 +72,20 @@ impl RespConnection {
         self.stream.write_all(&encode_command(command))
     }
 
+    /// Sends several commands in one write.
+    pub fn send_all(&mut self, commands: &[Command]) -> io::Result<()> {
+        self.stream.write_all(&Vec::from_iter(commands.iter().map(encode_command)).concat())
+    }
+
+    /// Runs several commands in one round trip. Fails with `TimedOut` if any reply takes longer than `timeout`.
+    pub fn call_all(&mut self, commands: &[Command], timeout: Duration) -> io::Result<Vec<Reply>> {
+        self.send_all(commands)?;
+        commands
+            .iter()
+            .map(|command| self.receive(timeout)?.ok_or_else(|| no_reply(&command.name(), timeout)))
+            .collect()
+    }
+
     /// Sends a reply.
     pub fn send_reply(&mut self, reply: &Reply) -> io::Result<()> {
         self.stream.write_all(&encode_reply(reply))

@@ -94,8 +94,11 @@ impl RespConversation {
         self.expected == 0
     }
 
-    /// Returns whether the last command's reply consists of one confirmation per channel.
-    pub fn is_subscription(&self) -> bool {
-        self.confirmation_kind.is_some()
+    /// Joins the frames of the last command's reply. `SUBSCRIBE a b` gets one per channel, and these become one array.
+    pub fn reply_from(&self, mut frames: Vec<Reply>) -> Reply {
+        if self.confirmation_kind.is_some() && matches!(frames.last(), Some(Reply::Array(_))) {
+            return Reply::Array(frames);
+        }
+        frames.pop().unwrap_or_else(|| Reply::Status("(no reply)".into()))
     }
 }

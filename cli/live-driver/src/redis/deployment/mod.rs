@@ -124,7 +124,7 @@ impl LiveDeployment {
     /// Gives a server that has just started the role that it had before.
     pub fn join(&self, id: NodeId, node: &mut Node) -> Result<(), LiveError> {
         let master = self.masters[usize::from(id.0)];
-        self.mesh.route(Ipv4Addr::LOCALHOST.into(), self.port(id), node.local_process()?.address());
+        self.mesh.route(Ipv4Addr::LOCALHOST.into(), self.port(id), node.process().address());
         if self.replication.is_cluster() {
             // Let the driver read the node's keys even if it is a replica or the cluster is down.
             node.allow_replica_reads()?;
@@ -141,7 +141,7 @@ impl LiveDeployment {
         wait_for("the start of the cluster", || {
             let is_serving = !self.replication.is_cluster() || cluster::is_serving(node.connection()?)?;
             offset = if is_serving { 0 } else { (offset + WARM_UP_STEP).min(0) };
-            node.local_process()?.clock().into_iter().for_each(|clock| clock.set_offset(offset));
+            node.process().clock().into_iter().for_each(|clock| clock.set_offset(offset));
             Ok(is_serving)
         })
     }

@@ -1,22 +1,33 @@
-//! Removes a run's keys from external servers.
+//! Removes a run's keys from external servers, by name.
 //!
 //! A failover or resharding can move the keys, so both the *old* masters (those at the start of the run) and any *new*
 //! masters are cleaned.
 
 use std::thread;
-use std::time::Duration;
 
-use locklab_core::wire::{Command, Reply};
+use locklab_core::wire::{Bytes, Command, Reply};
 use serde::{Deserialize, Serialize};
 
 use super::deployment::{ExternalDeployment, Seed};
-use crate::deadline::Deadline;
 use crate::error::LiveError;
 use crate::redis::connection::items;
 use crate::redis::endpoint::RedisEndpoint;
 
-/// Long enough to scan tens of millions of keys.
-const SCAN_TIMEOUT: Duration = Duration::from_secs(60);
+/// A key that a run may create, with its prefix.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum KeyName {
+    /// One that a command names.
+    Declared(Bytes),
+    Journal(Bytes),
+    /// A set of further keys, which scripts have used without declaring them.
+    SetOfKeys(Bytes),
+}
+
+impl KeyName {
+    pub fn declared(&self) -> Option<&Bytes> {
+        if let KeyName::Declared(key) = self { Some(key) } else { None }
+    }
+}
 
 /// The keys of one run: their common prefix and the servers that may hold them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,8 +49,8 @@ impl RunKeys {
 
     /// Deletes the keys, and returns the masters on which that failed. Works in parallel, so that the timeouts of hung
     /// servers do not add up.
-    pub fn remove(&self) -> Vec<RedisEndpoint> {
-        let try_clean = |master: &RedisEndpoint| matches!(self.remove_from(master), Ok(true));
+    pub fn remove(&self, names: &[KeyName]) -> Vec<RedisEndpoint> {
+        let try_clean = |master: &RedisEndpoint| matches!(self.remove_from(master, names), Ok(true));
         // Returns a seed's current masters and the new masters that could not be cleaned, or `None` if discovery fails.
         let clean_new_masters = |seed: &Seed| {
             let current = ExternalDeployment::discover(seed).ok()?.endpoints();
@@ -62,28 +73,28 @@ impl RunKeys {
         })
     }
 
-    /// Deletes the keys on one master. Returns `false` if a `DEL` fails or the scan does not finish in time.
-    fn remove_from(&self, master: &RedisEndpoint) -> Result<bool, LiveError> {
-        let mut connection = master.connect()?;
-        let mut cursor = Some(String::from("0"));
-        let deadline = Deadline::after(SCAN_TIMEOUT);
-        while let Some(position) = cursor {
-            if deadline.has_passed() {
-                return Ok(false);
+    /// Deletes the keys on one master, in two round trips. Returns `false` if the server refuses.
+    fn remove_from(&self, master: &RedisEndpoint, names: &[KeyName]) -> Result<bool, LiveError> {
+        let mut connection = master.connect_raw()?;
+        // One key per command, because a cluster rejects keys from different slots.
+        let mut call_each = |verb: &str, keys: &[&[u8]]| {
+            let commands = Vec::from_iter(keys.iter().map(|key| Command::new([verb.as_bytes(), key])));
+            connection.call_all(&commands, master.server.timeout()).map_err(LiveError::connection(master))
+        };
+        let (mut keys, mut sets) = (Vec::new(), Vec::new());
+        for name in names {
+            match name {
+                KeyName::Declared(key) | KeyName::Journal(key) => keys.push(key.as_slice()),
+                KeyName::SetOfKeys(key) => sets.push(key.as_slice()),
             }
-            let reply =
-                connection.query(&["SCAN", &position, "MATCH", &format!("{}*", self.prefix), "COUNT", "1000"])?;
-            let [next, keys] = items(&reply) else { return Ok(false) };
-            for key in items(keys) {
-                if let Reply::Bulk(key) = key
-                    && key.starts_with(self.prefix.as_bytes())
-                    && let Reply::Error(_) = connection.run(&Command::new([b"DEL", key.as_slice()]))?
-                {
-                    return Ok(false);
-                }
-            }
-            cursor = next.text().filter(|next| next != "0");
         }
-        Ok(true)
+        let members = call_each("SMEMBERS", &sets)?;
+        keys.extend(members.iter().flat_map(items).filter_map(|member| match member {
+            Reply::Bulk(key) if key.starts_with(self.prefix.as_bytes()) => Some(key.as_slice()),
+            _ => None,
+        }));
+        let deletions = call_each("DEL", &[keys, sets].concat())?;
+        // A key that has `MOVED` is deleted on its own master.
+        Ok(members.iter().chain(&deletions).all(|reply| matches!(reply.error_code(), None | Some("MOVED"))))
     }
 }

@@ -134,15 +134,23 @@ impl Master {
         Some(printable(&format!("{}:{}", self.info.text("master_host")?, self.info.text("master_port")?)))
     }
 
+    /// A socket of the `redis` crate fails if this process is stopped and continued, so this uses a raw one.
     fn health_check(&self) -> Result<HealthCheck, LiveError> {
-        let mut connection = self.connection.endpoint().connect()?;
+        let server = self.connection.endpoint().clone();
         let allows_info = self.info.text("role").is_some();
+        let question = if allows_info { Command::new(["INFO", "replication"]) } else { Command::new(["PING"]) };
+        let mut connection = server.connect_raw()?;
         Ok(Box::new(move || {
-            connection.query(&["PING"])?;
-            if allows_info && connection.info("replication")?.text("master_host").is_some() {
-                return Err(messages::failed_over(connection.endpoint()));
+            if !connection.is_reusable() {
+                connection = server.connect_raw()?;
             }
-            Ok(())
+            match connection.call(&question, server.server.timeout()).map_err(LiveError::connection(&server))? {
+                Reply::Error(error) => Err(messages::refused(&server, &error)),
+                info if Info::parse(&info.text().unwrap_or_default()).text("master_host").is_some() => {
+                    Err(messages::failed_over(&server))
+                }
+                _ => Ok(()),
+            }
         }))
     }
 

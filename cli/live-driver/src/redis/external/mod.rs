@@ -3,36 +3,49 @@
 //! A run never reconfigures, flushes or monitors a server, injects faults into it, or reads other keys. The run is
 //! simulated first, and rejected if [`namespace`] cannot confine it to a unique key prefix. Only audits use `MONITOR`.
 //!
-//! Each URL (a `Seed`) leads to one deployment: a server, a Sentinel's master or a cluster. A [`Keyspace`] presents
-//! that deployment as one node of the run, so a scenario's masters and replicas are merged into one node.
+//! Each URL (a `Seed`) leads to one deployment: a server, a Sentinel's master or a cluster. It is one node of the
+//! run, so a scenario's masters and replicas are merged into one node.
+//!
+//! A command goes through its connection's [`session`] and the [`namespace`], and `traffic` sends it on a `link` from
+//! the [`pool`]. The `journal` tells in which order the server ran the commands, and [`node`] reports them so.
 
 pub mod cleanup;
 mod deployment;
 pub mod diagnosis;
+mod forecast;
+mod journal;
 pub mod keyspace;
+mod link;
 pub mod namespace;
+pub mod node;
+mod permissions;
+pub mod pool;
 mod prefix;
+pub mod session;
 mod topology;
+mod traffic;
 
 pub use prefix::KeyPrefix;
 pub use topology::{mismatch, planned_topology};
 
 use std::collections::BTreeSet;
 
-use locklab_core::history::{Event, EventKind, History, Machine, RealServers, ServerTopology};
+use locklab_core::history::{History, Machine, RealServers, ServerTopology};
 use locklab_core::scenario::{Fault, FaultKind, Trigger};
-use locklab_core::servers::redis::{self, MemoryUsage};
+use locklab_core::servers::redis::MemoryUsage;
 use locklab_core::simulator::Plan;
 use locklab_core::tr;
 
 use self::cleanup::RunKeys;
 use self::deployment::{ExternalDeployment, Seed};
 use self::diagnosis::Diagnosis;
+use self::forecast::Forecast;
 use self::keyspace::Keyspace;
 use self::namespace::{Namespace, is_plain_key_command};
 use super::connection::RedisConnection;
 use super::endpoint::RedisEndpoint;
 use super::messages;
+use crate::deadline::in_parallel;
 use crate::error::LiveError;
 use crate::net::endpoint::shell_word;
 use crate::net::tls::TlsOptions;
@@ -85,6 +98,10 @@ impl ExternalRedis {
         self.discover()?.into_iter().map(Diagnosis::new).collect()
     }
 
+    pub(crate) fn address_count(&self) -> usize {
+        self.seeds.len()
+    }
+
     /// Returns a connection to each master.
     pub(crate) fn connect_to_masters(&self) -> Result<Vec<RedisConnection>, LiveError> {
         let masters = self.discover()?.into_iter().flat_map(|deployment| deployment.masters);
@@ -119,44 +136,39 @@ impl ExternalRedis {
 
     /// Opens a keyspace for each node, and returns the keys to delete after the run. Writes nothing.
     ///
-    /// `simulated` is a run of the original scenario. In `plan`, its masters and replicas are merged into one node.
+    /// `simulated` is a run of `plan`, in which the scenario's masters and replicas are merged into one node.
     pub(crate) fn open(
         &self,
         plan: &Plan,
         simulated: &History,
-        needs_cluster: bool,
+        original: &Plan,
         prefix: &KeyPrefix,
     ) -> Result<(Vec<Keyspace>, RunKeys), LiveError> {
-        let is_wait =
-            |event: &Event| matches!(&event.kind, EventKind::Sent { command, .. } if command.name() == "WAIT");
-        let has_replicas = simulated.header.nodes.len() > plan.nodes.len();
-        let waits_for_replicas = has_replicas && simulated.events.iter().any(is_wait);
-        if plan.is_replicated || waits_for_replicas {
+        let forecast = Forecast::new(plan, simulated)?;
+        if plan.is_replicated || (original.is_replicated && forecast.commands.contains("WAIT")) {
             return Err(needs_replication_control());
         }
-        let prefix = prefix.for_new_run();
-        let mut namespace = Namespace::new(&prefix);
-        namespace.keys = expected_keys(namespace.clone(), simulated)?;
         let mut deployments = self.discover()?;
         deployments.truncate(plan.nodes.len());
-        if needs_cluster && !deployments.iter().all(ExternalDeployment::is_cluster) {
+        if original.replication.is_cluster() && !deployments.iter().all(ExternalDeployment::is_cluster) {
             return Err(LiveError::needs_local_servers(tr!(
                 "this scenario needs a cluster, but --redis is not a cluster node"
             )));
         }
         let seeds = deployments.iter().map(|deployment| deployment.seed.clone()).collect();
-        let keys =
-            RunKeys { prefix, seeds, masters: deployments.iter().flat_map(ExternalDeployment::endpoints).collect() };
-        let keyspaces = deployments.into_iter().map(|deployment| Keyspace::open(deployment, namespace.clone()));
-        Ok((keyspaces.collect::<Result<_, _>>()?, keys))
+        let masters = deployments.iter().flat_map(ExternalDeployment::endpoints).collect();
+        let keys = RunKeys { prefix: prefix.for_new_run(), seeds, masters };
+        let keyspaces =
+            in_parallel(deployments, |it| Keyspace::open(it, Namespace::new(&keys.prefix), &forecast, prefix));
+        Ok((keyspaces.into_iter().collect::<Result<_, _>>()?, keys))
     }
 
     fn discover(&self) -> Result<Vec<ExternalDeployment>, LiveError> {
         let mut deployments: Vec<ExternalDeployment> = Vec::new();
-        for seed in &self.seeds {
-            let deployment = ExternalDeployment::discover(seed)?;
+        for deployment in in_parallel(&self.seeds, ExternalDeployment::discover) {
+            let deployment = deployment?;
             if let Some(earlier) = deployments.iter().find(|earlier| earlier.overlaps(&deployment)) {
-                return Err(messages::duplicate_server(&earlier.seed.endpoint.to_string(), &seed.endpoint));
+                return Err(messages::duplicate_server(&earlier.seed.endpoint.to_string(), &deployment.seed.endpoint));
             }
             deployments.push(deployment);
         }
@@ -228,31 +240,4 @@ fn reaches_beyond_prefix(fault: &FaultKind) -> bool {
         FaultKind::Operator { command, .. } => !is_plain_key_command(command),
         _ => fault.changes_server(),
     }
-}
-
-/// Returns the keys that a simulated run writes. The real run observes them from the start, because a script that fails
-/// halfway does not report which keys it wrote.
-///
-/// Fails if a command cannot be confined to the key prefix, or if a script does not terminate.
-fn expected_keys(mut namespace: Namespace, simulated: &History) -> Result<BTreeSet<Vec<u8>>, LiveError> {
-    let mut keys = BTreeSet::new();
-    for event in &simulated.events {
-        match &event.kind {
-            EventKind::Key { key, .. } => drop(keys.insert(key.as_bytes().to_vec())),
-            // Translate the command only to check that it is allowed.
-            EventKind::Sent { command, .. } => drop(namespace.translate(command)?),
-            EventKind::Received { reply, .. }
-                if matches!(
-                    redis::ScriptFailure::from_reply(reply),
-                    Some(redis::ScriptFailure::TooLong | redis::ScriptFailure::TooLarge)
-                ) =>
-            {
-                return Err(LiveError::not_applicable(tr!(
-                    "a script in this run does not terminate and would block your server"
-                )));
-            }
-            _ => {}
-        }
-    }
-    Ok(keys)
 }

@@ -3,7 +3,7 @@
 //! The proxy adds the prefix to every key and channel and removes it from replies, so a lock can name its keys freely
 //! and its history matches the simulation. Scripts are wrapped in `sandbox.lua`, which does the same for `redis.call`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use locklab_core::tr;
 use locklab_core::wire::{Bytes, Command, CommandSpec, KeySpec, Reply, key_positions, script_digest};
@@ -24,8 +24,6 @@ pub struct Namespace {
     prelude: String,
     /// Maps the SHA-1 of each original script to the SHA-1 of its wrapped version.
     digests: BTreeMap<String, String>,
-    /// Every key that a command or script has named, without the prefix.
-    pub keys: BTreeSet<Vec<u8>>,
 }
 
 impl Namespace {
@@ -34,7 +32,7 @@ impl Namespace {
         let specs: String = CommandSpec::all().iter().filter_map(sandbox_entry).collect();
         let code: Vec<&str> = code_lines(include_str!("sandbox.lua")).collect();
         let prelude = format!("{}(redis,'{prefix}',{{{specs}}})", code.join(" "));
-        Namespace { prefix: prefix.into(), prelude, digests: BTreeMap::new(), keys: BTreeSet::new() }
+        Namespace { prefix: prefix.into(), prelude, digests: BTreeMap::new() }
     }
 
     /// Returns the server's name for a key or channel.
@@ -43,13 +41,18 @@ impl Namespace {
     }
 
     /// Returns the command to send to the server. Fails if it could affect more than its keys.
-    pub fn translate(&mut self, command: &Command) -> Result<Command, LiveError> {
+    ///
+    /// A script gets one more key: the set `undeclared`, to which the sandbox adds any other key that it uses.
+    pub fn translate(&mut self, command: &Command, undeclared: &Bytes) -> Result<Command, LiveError> {
         let mut args = command.args().to_vec();
         for index in name_positions(command)? {
             args[index] = self.qualify(&args[index]);
         }
-        self.keys
-            .extend(key_positions(command.args()).into_iter().flatten().map(|index| command.args()[index].to_vec()));
+        if command.name().starts_with("EVAL") && args.len() > 2 {
+            let count = keys_of(command).count();
+            args[2] = (count + 1).to_string().into();
+            args.insert(3 + count, undeclared.clone());
+        }
         match (command.name().as_str(), args.get(1)) {
             ("EVAL" | "EVAL_RO", Some(script)) => {
                 let wrapped = self.wrap(&script.to_string_lossy())?;
@@ -67,16 +70,15 @@ impl Namespace {
     }
 
     /// Turns the server's reply into the one that the lock expects. Fails if the sandbox stopped a script.
-    pub fn restore(&mut self, reply: &mut Reply) -> Result<(), LiveError> {
+    pub fn restore(&self, reply: &mut Reply) -> Result<(), LiveError> {
         let prefix = self.prefix.as_bytes();
         match reply {
             Reply::Array(items) => match items.as_slice() {
-                // `sandbox.lua` returns `[prefix, keys that the script used, forbidden name or nil, script's result]`.
-                [Reply::Bulk(marker), Reply::Array(keys), denied, result @ ..] if marker == prefix => {
+                // `sandbox.lua` returns `[prefix, forbidden name or nil, script's result]`.
+                [Reply::Bulk(marker), denied, result @ ..] if marker == prefix => {
                     if let Some(name) = denied.text() {
                         return Err(not_allowed(&name));
                     }
-                    self.keys.extend(keys.iter().filter_map(Reply::text).map(String::into_bytes));
                     *reply = result.first().cloned().unwrap_or(Reply::Nil);
                 }
                 _ => items.iter_mut().try_for_each(|item| self.restore(item))?,
@@ -97,21 +99,30 @@ impl Namespace {
     /// Puts a script in the sandbox. Also checks the commands that it names literally, so that a forbidden one is found
     /// in the simulated history, before anything is written to the server.
     fn wrap(&self, script: &str) -> Result<String, LiveError> {
-        let calls =
-            code_lines(script).flat_map(|line| ["redis.call(", "redis.pcall("].map(|call| line.split(call).skip(1)));
-        for arguments in calls.flatten() {
-            // `arguments` is the rest of the line, such as `'get', KEYS[1])`. Extract the quoted command name.
-            let literal = arguments.split([',', ')']).next().and_then(|name| name.trim().strip_prefix(['\'', '"']));
-            let name = literal.and_then(|name| name.strip_suffix(['\'', '"']));
-            if let Some(name) = name.filter(|name| name.chars().all(char::is_alphabetic)) {
-                name_positions(&Command::new([name]))?; // Fails if the command is not allowed.
-            }
+        for name in commands_in(script) {
+            name_positions(&Command::new([name]))?; // Fails if the command is not allowed.
         }
         // A shebang must stay on the first line.
         let start = if script.starts_with("#!") { script.find('\n').map_or(0, |end| end + 1) } else { 0 };
         let (shebang, body) = script.split_at(start);
         Ok(format!("{shebang}{} return locklab_reply((function(...) {body}\nend)())", self.prelude))
     }
+}
+
+/// Returns the keys that a command names.
+pub fn keys_of(command: &Command) -> impl Iterator<Item = Bytes> {
+    key_positions(command.args()).into_iter().flatten().map(|index| command.args()[index].clone())
+}
+
+/// Returns the commands that a script names literally.
+pub fn commands_in(script: &str) -> impl Iterator<Item = &str> {
+    let calls =
+        code_lines(script).flat_map(|line| ["redis.call(", "redis.pcall("].map(|call| line.split(call).skip(1)));
+    calls.flatten().filter_map(|arguments| {
+        // `arguments` is the rest of the line, such as `'get', KEYS[1])`.
+        let name = arguments.split([',', ')']).next()?.trim().strip_prefix(['\'', '"'])?.strip_suffix(['\'', '"'])?;
+        name.chars().all(char::is_alphabetic).then_some(name)
+    })
 }
 
 /// Returns whether a command only reads or writes the keys that it names, and so can run on the driver's connection.
@@ -193,15 +204,21 @@ mod tests {
             "MSET p:a 1 p:b 2",
             "BLPOP p:a p:b 0",
             "RENAME p:a p:b",
-            "EVALSHA 0000000000000000000000000000000000000000 2 p:a p:b argument",
             "PUBLISH p:channel free",
             "PSUBSCRIBE p:*",
             "WAIT 1 100",
             "GET",
         ] {
             let command = Command::new(expected.replace("p:", "").split(' '));
-            assert_eq!(Namespace::new("p:").translate(&command).unwrap(), Command::new(expected.split(' ')));
+            assert_eq!(
+                Namespace::new("p:").translate(&command, &"p:set".into()).unwrap(),
+                Command::new(expected.split(' '))
+            );
         }
+        let script =
+            Namespace::new("p:").translate(&Command::new("EVALSHA 1f 2 a b argument".split(' ')), &"p:set".into());
+        let expected = "EVALSHA 0000000000000000000000000000000000000000 3 p:a p:b p:set argument";
+        assert_eq!(script.unwrap(), Command::new(expected.split(' ')));
     }
 
     #[test]
@@ -222,7 +239,7 @@ mod tests {
             "CLUSTERSCAN 0",
             "EVAL redis.call('flushdb') 0",
         ] {
-            assert!(Namespace::new("p:").translate(&Command::new(line.split(' '))).is_err(), "{line}");
+            assert!(Namespace::new("p:").translate(&Command::new(line.split(' ')), &"p:set".into()).is_err(), "{line}");
         }
     }
 }

@@ -39,6 +39,11 @@ impl KeyPrefix {
             .expect("one in 65,536 candidates has the checksum zero")
     }
 
+    /// Returns the pattern that matches the keys of every run.
+    pub(crate) fn pattern(&self) -> String {
+        format!("{}*", self.0)
+    }
+
     /// Returns the equivalent CLI flag, with a leading space, unless this is the default.
     pub(crate) fn cli_flags(&self) -> String {
         if *self == KeyPrefix::default() { String::new() } else { format!(" --key-prefix {}", shell_word(&self.0)) }
