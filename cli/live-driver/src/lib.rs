@@ -17,7 +17,7 @@
 //!
 //! | Modules | Responsibility |
 //! | --- | --- |
-//! | `driver` | Validates a request, launches the run and repeats it if it fell behind schedule |
+//! | `driver` | Validates a request, launches the run and compares it with its simulation |
 //! | `monitor` | Captures the traffic of servers, for an audit |
 //! | [`toolkit`] | Exports the parts with which another crate can run processes behind proxies |
 //! | `backend` | Presents the clients and servers to the event loop |
@@ -62,7 +62,7 @@ use std::io;
 use std::process::ExitCode;
 
 pub use clock::source::Clock;
-pub use driver::{Adapter, External, Lateness, LiveOptions, LiveRequest, LiveRun, expected_time, run};
+pub use driver::{Adapter, External, LiveOptions, LiveRequest, LiveRun, expected_time, run};
 pub use error::{LiveError, LiveErrorKind};
 pub use monitor::{CaptureEnd, LogSink, capture, capture_program};
 pub use net::tls::TlsOptions;
@@ -79,7 +79,7 @@ locklab_core::translations!();
 /// Call this before parsing the command line. `arguments` excludes the program name.
 pub fn run_helper_process(mut arguments: impl Iterator<Item = String>) -> Option<ExitCode> {
     match arguments.next()?.as_str() {
-        supervisor::SUBCOMMAND => supervisor::supervise(io::stdin(), io::stdout()),
+        supervisor::SUBCOMMAND => supervisor::main(),
         client::SUBCOMMAND => client::run(io::stdin().lock(), io::stdout().lock()),
         tree::SUBCOMMAND => {
             return Some(tree::reap(&arguments.next()?).map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS));

@@ -1,7 +1,7 @@
 //! A helper process that cleans up after a run, even if the run is killed.
 //!
-//! The driver registers each process, directory and key prefix through a pipe. When the pipe closes, the
-//! supervisor removes them and exits. It has its own process group, so Ctrl-C does not reach it.
+//! The driver registers each process, directory and key through a pipe. When the pipe closes, the
+//! supervisor removes them and exits. It ignores the signals that end a whole process tree, as a CI runner does.
 //!
 //! It reports each [`Leftover`] that it cannot remove to the driver, or prints it if the driver has exited.
 
@@ -10,17 +10,18 @@ use std::io::{self, BufRead, Write};
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Child, ChildStdin, Stdio};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use locklab_core::i18n::Text;
 use locklab_core::tr;
 use serde::{Deserialize, Serialize};
+use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 
 use crate::error::LiveError;
 use crate::process::table::{self, ProcessIdentity};
 use crate::process::{helper_command, tree};
 use crate::redis::endpoint::RedisEndpoint;
-use crate::redis::external::cleanup::RunKeys;
+use crate::redis::external::cleanup::{KeyName, RunKeys};
 
 /// The hidden subcommand that starts the supervisor.
 pub const SUBCOMMAND: &str = "live-supervisor";
@@ -60,6 +61,8 @@ pub enum CleanupItem {
     Directory(PathBuf),
     /// The keys on external Redis servers.
     Keys(RunKeys),
+    /// One of those keys.
+    Key(KeyName),
     Process(ProcessIdentity),
     /// The processes of a user's program: all descendants of this [reaper](tree), the helper that started the program.
     Tree(ProcessIdentity),
@@ -67,18 +70,18 @@ pub enum CleanupItem {
 
 impl CleanupItem {
     /// Removes the item, and returns what may remain of it on external servers.
-    fn remove(&self) -> Vec<Leftover> {
+    fn remove(&self, names: &[KeyName]) -> Vec<Leftover> {
         match self {
             // Ignore an error, because the run may have removed the directory already.
             CleanupItem::Directory(dir) => drop(fs::remove_dir_all(dir)),
             CleanupItem::Keys(keys) => {
                 let leftover =
                     |master: RedisEndpoint| Leftover { server: master.to_string(), command: keys.command(&master) };
-                return keys.remove().into_iter().map(leftover).collect();
+                return keys.remove(names).into_iter().map(leftover).collect();
             }
             CleanupItem::Process(process) if process.is_running() => table::kill(process.id),
             CleanupItem::Tree(reaper) if reaper.is_running() => tree::kill_tree(reaper.id),
-            CleanupItem::Process(_) | CleanupItem::Tree(_) => {}
+            CleanupItem::Key(_) | CleanupItem::Process(_) | CleanupItem::Tree(_) => {}
         }
         Vec::new()
     }
@@ -139,11 +142,22 @@ impl Drop for Supervisor {
     }
 }
 
+/// Runs this process as the supervisor.
+pub fn main() {
+    for signal in [SIGTERM, SIGINT, SIGHUP] {
+        // A handler that only sets a flag replaces the default, which ends the process.
+        signal_hook::flag::register(signal, Arc::default()).expect("these signals can be handled");
+    }
+    supervise(io::stdin(), io::stdout());
+}
+
 /// Reads items until the pipe closes, then removes them in reverse order and writes the leftovers to `report`.
-pub fn supervise(pipe: impl io::Read, mut report: impl Write) {
+fn supervise(pipe: impl io::Read, mut report: impl Write) {
     let lines = io::BufReader::new(pipe).lines().map_while(Result::ok);
     let items: Vec<CleanupItem> = lines.filter_map(|line| serde_json::from_str(&line).ok()).collect();
-    let leftovers: Vec<Leftover> = items.iter().rev().flat_map(CleanupItem::remove).collect();
+    let name = |item: &CleanupItem| if let CleanupItem::Key(name) = item { Some(name.clone()) } else { None };
+    let names = Vec::from_iter(items.iter().filter_map(name));
+    let leftovers: Vec<Leftover> = items.iter().rev().flat_map(|item| item.remove(&names)).collect();
     if serde_json::to_writer(&mut report, &leftovers).is_err() || report.flush().is_err() {
         for leftover in leftovers {
             let _ = writeln!(io::stderr(), "{}; {}", leftover.message().english(), leftover.hint().english());

@@ -1,9 +1,11 @@
 //! A run on an external Redis server must touch only its own keys and delete them afterwards.
 
 use locklab_live_driver::testing::TestRedis;
+use rustix::process::{Pid, Signal, kill_process};
 
 use super::{
-    assert_cleans_up_after_sigkill, assert_gc_pause_matches, assert_isolated, assert_matches_simulation, call, url,
+    assert_cleans_up_after_sigkill, assert_gc_pause_matches, assert_isolated, assert_matches_simulation, call, keys,
+    start_long_run, url, wait_until,
 };
 use crate::support::{Output, locklab, locklab_with};
 
@@ -41,6 +43,24 @@ fn run_removes_its_keys_and_preserves_others_even_if_killed() {
     let server = TestRedis::start();
     assert_gc_pause_matches(&["--redis", &url(server.port())], &[], &[server.port()]);
     assert_cleans_up_after_sigkill(&["--redis", &url(server.port())], &[server.port()]);
+}
+
+#[test]
+fn cleanup_survives_sigterm_to_the_whole_process_tree() {
+    let server = TestRedis::start();
+    let mut run = start_long_run(&["--redis", &url(server.port())], &[server.port()]);
+    let parent = format!("PPid:\t{}\n", run.id());
+    let processes = glob::glob("/proc/[0-9]*").unwrap().flatten();
+    let children =
+        processes.filter(|it| std::fs::read_to_string(it.join("status")).is_ok_and(|it| it.contains(&parent)));
+    let children = Vec::from_iter(children.filter_map(|it| Pid::from_raw(it.file_name()?.to_str()?.parse().ok()?)));
+    assert_eq!(children.len(), 3, "two clients and the supervisor");
+    for process in children.into_iter().chain([Pid::from_child(&run)]) {
+        // The run may have noticed the first signal, and ended its other processes.
+        let _ = kill_process(process, Signal::TERM);
+    }
+    run.wait().unwrap();
+    wait_until("the keys are removed", || keys(&[server.port()]).is_empty());
 }
 
 #[test]
