@@ -7,7 +7,7 @@ use locklab_core::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 
 /// The adjustments that the driver and every client process apply to the scenario.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Transform {
     /// The factor by which all durations are divided.
     pub scale: u32,

@@ -25,22 +25,10 @@ fn a_fixed_renewal_interval_cannot_be_scaled() {
 }
 
 #[test]
-fn excessive_time_scale_is_rejected() {
-    let output = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--live", "--time-scale", "500"]);
-    assert_eq!(output.code, Some(2), "{}{}", output.stdout, output.stderr);
-    assert!(
-        output.stdout.contains("Not applicable") && output.stdout.contains("use --time-scale 20"),
-        "{}",
-        output.stdout
-    );
-    assert!(output.stderr.contains("no run was applicable"), "{}", output.stderr);
-}
-
-#[test]
 fn inapplicable_runs_are_skipped_and_counted() {
     // In each pair, the first scenario does not support the clock option. The second must still run.
     for (clock, files) in [
-        (["--time-scale", "10"], ["libraries/renewal-restarts-after-release", "expiry/gc-pause"]),
+        (["--time-scale", "10"], ["sentinel/lock-lost", "expiry/gc-pause"]),
         (["--clock", "virtual"], ["etcd/contended", "expiry/gc-pause"]),
     ] {
         let output = locklab(&[&["run", "--live"][..], &clock, &files].concat());
@@ -52,13 +40,6 @@ fn inapplicable_runs_are_skipped_and_counted() {
         assert_eq!(marks, "✗", "{}", output.stdout);
         assert!(output.stdout.contains("not applicable). Expectations: "), "{}", output.stdout);
     }
-}
-
-#[test]
-fn timing_sensitive_scenario_is_rejected_on_the_wall_clock() {
-    let output = locklab(&["run", "jobs/wait-timeout-as-ttl", "--lock", "set-nx-ex", "--live", "--clock", "wall"]);
-    assert_eq!(output.code, Some(2), "{}{}", output.stdout, output.stderr);
-    assert!(output.stdout.contains("a message delay of 1 ms changes the outcome"), "{}", output.stdout);
 }
 
 #[test]

@@ -33,7 +33,7 @@ pub struct AdapterServers {
 
 impl AdapterServers {
     pub fn new(plan: &Plan, group: &ServerGroup) -> Result<AdapterServers, LiveError> {
-        let nodes = group.nodes.iter().map(|node| Ok(node.local_process()?.address()));
+        let nodes = group.nodes.iter().map(|node| Ok(node.process().address()));
         let mut addresses = nodes.collect::<Result<Vec<_>, LiveError>>()?;
         let announced = group.deployment.as_ref().map(LiveDeployment::announced_ports).unwrap_or_default();
         let sentinels = announced.iter().skip(addresses.len()).map(|port| SocketAddr::from(([127, 0, 0, 1], *port)));

@@ -11,10 +11,9 @@ use locklab_core::time::{Span, Time};
 use locklab_core::tr;
 
 use super::simulate;
-use crate::clock::source::Clock;
 use crate::error::LiveError;
 
-/// The least time for which a run goes on after its last activity. It is more than any lag that is tolerated.
+/// The least time for which a run goes on after its last activity.
 const MIN_QUIET_TIME: Span = Span::from_secs(2);
 
 /// A run that is this close to its natural end is left to reach it.
@@ -24,33 +23,35 @@ const MIN_SAVING: Span = Span::from_secs(10);
 pub struct FinitePlan {
     pub plan: Arc<Plan>,
     pub simulated: History,
+    /// Whether the models know all of its commands.
+    pub is_modelled: bool,
 }
 
 impl FinitePlan {
-    /// Gives `plan` a time limit if it needs one. On the virtual clock, the run ends where its simulation does. On the
-    /// wall clock it ends once its verdict is known, unless the scenario has its own limit.
-    ///
-    /// Fails if the run has too many steps.
-    pub fn new(plan: Arc<Plan>, scenario: &Scenario, clock: Clock, choices: &Choices) -> Result<FinitePlan, LiveError> {
-        let may_end_early = clock != Clock::Virtual && plan.time_limit.is_none();
+    /// Like [`FinitePlan::as_simulated`], but ends once its verdict is known, unless the scenario has its own limit.
+    pub fn on_wall_clock(plan: Arc<Plan>, scenario: &Scenario, choices: &Choices) -> Result<FinitePlan, LiveError> {
+        let may_end_early = plan.time_limit.is_none();
         let whole = FinitePlan::as_simulated(plan, choices)?;
         Ok(if may_end_early { whole.until_verdict(scenario, choices) } else { whole })
     }
 
-    fn as_simulated(plan: Arc<Plan>, choices: &Choices) -> Result<FinitePlan, LiveError> {
+    /// Gives `plan` a time limit if it needs one to end where its simulation does. Fails if it has too many steps.
+    pub fn as_simulated(plan: Arc<Plan>, choices: &Choices) -> Result<FinitePlan, LiveError> {
         // `simulator::simulate` adds a time limit if clients only retry or renew, but rejects unmodelled commands.
-        let run =
-            simulator::simulate(plan.clone(), choices.clone(), MAX_STEPS).unwrap_or_else(|_| simulate(&plan, choices));
+        let run = simulator::simulate(plan.clone(), choices.clone(), MAX_STEPS);
+        let is_modelled = run.is_ok();
+        let run = run.unwrap_or_else(|_| simulate(&plan, choices));
+        let whole = FinitePlan { plan, simulated: run.history, is_modelled };
         match run.end {
             EndReason::EventLimit => Err(LiveError::not_applicable(tr!(
                 "this run exceeds the limit of {steps} steps for a live run. {advice}",
                 steps = MAX_STEPS,
-                advice = Repetition::of(&run.history).advice()
+                advice = Repetition::of(&whole.simulated).advice()
             ))),
-            EndReason::TimeLimit if plan.time_limit.is_none() => {
-                Ok(FinitePlan::until(end_of(&run.history), &plan, choices))
+            EndReason::TimeLimit if whole.plan.time_limit.is_none() => {
+                Ok(whole.until(end_of(&whole.simulated), choices))
             }
-            EndReason::TimeLimit | EndReason::Idle => Ok(FinitePlan { plan, simulated: run.history }),
+            EndReason::TimeLimit | EndReason::Idle => Ok(whole),
         }
     }
 
@@ -62,14 +63,14 @@ impl FinitePlan {
         let quiet_times = std::iter::successors(Some(MIN_QUIET_TIME), |time| Some(*time + *time));
         let limits = quiet_times.map(|time| last.at + time);
         let limits = limits.take_while(|limit| *limit + MIN_SAVING < end_of(&self.simulated));
-        let mut shorter = limits.map(|limit| FinitePlan::until(limit, &self.plan, choices));
+        let mut shorter = limits.map(|limit| self.until(limit, choices));
         let whole = verdict(&self.simulated, scenario);
         shorter.find(|shorter| verdict(&shorter.simulated, scenario) == whole).unwrap_or(self)
     }
 
-    fn until(limit: Time, plan: &Plan, choices: &Choices) -> FinitePlan {
-        let plan = Arc::new(Plan { time_limit: Some(limit), ..plan.clone() });
-        FinitePlan { simulated: simulate(&plan, choices).history, plan }
+    fn until(&self, limit: Time, choices: &Choices) -> FinitePlan {
+        let plan = Arc::new(Plan { time_limit: Some(limit), ..Plan::clone(&self.plan) });
+        FinitePlan { simulated: simulate(&plan, choices).history, plan, is_modelled: self.is_modelled }
     }
 }
 

@@ -2,22 +2,22 @@
 
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
 
+use chrono::DateTime;
 use locklab_core::choices::Choices;
-use locklab_core::history::{Environment, History, RealServers, ServerTopology};
+use locklab_core::history::{Agreement, Environment, History, RealServers, ServerTopology, WallClockRun};
 use locklab_core::i18n::Text;
-use locklab_core::scenario::FailoverMode;
+use locklab_core::servers::database::Engine;
 use locklab_core::simulator::{Plan, Run, run_with};
-use locklab_core::time::EPOCH;
+use locklab_core::time::{EPOCH, Span};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-use super::external::External;
-use super::lateness::{Lateness, repeat_while_late};
+use super::external::Remote;
 use super::servers::Servers;
 use super::start_limiter::StartLimiter;
-use super::{setup, simulate, unsupported};
+use super::{setup, unsupported};
 use crate::adapter::{AdapterGroup, AdapterSpec, Transcript};
-use crate::backend::{Clients, LiveContext, RedisBackend, SeparateDatabase, ServiceBackend};
+use crate::backend::{Clients, LiveContext, RedisBackend, RemoteBackend, SeparateDatabase, ServiceBackend};
 use crate::client::{WorkerGroup, WorkerSpec};
 use crate::clock::source::{Clock, ClockSource};
 use crate::clock::{adjustable_clock, has_clock_faults};
@@ -27,12 +27,18 @@ use crate::postgres::LivePostgres;
 use crate::proxy::Proxy;
 use crate::redis::access::ServerAccess;
 use crate::redis::deployment::sentinel;
-use crate::redis::external::{self, mismatch, planned_topology, versions};
+use crate::redis::external::{self, planned_topology};
 use crate::redis::server::RedisProgram;
 use crate::redis::server_group::ServerGroup;
 use crate::service::LiveService;
 use crate::supervisor::{CleanupItem, Supervisor};
 use crate::zookeeper::LiveZooKeeper;
+
+/// How often to start the servers and clients, if that fails with a [transient](LiveError::is_transient) error.
+const MAX_STARTS: usize = 5;
+
+/// The file descriptor limit to request, which is the maximum on macOS. Parallel runs exceed the usual 1,024.
+const WANTED_DESCRIPTORS: u64 = 10_240;
 
 static START_LIMITER: StartLimiter = StartLimiter::new();
 
@@ -41,8 +47,6 @@ pub struct Launch<'a> {
     pub plan: Arc<Plan>,
     pub choices: &'a Choices,
     pub clock: Clock,
-    /// How far the driver may fall behind schedule. Irrelevant on the virtual clock, which has no lag.
-    pub tolerance: Duration,
     pub servers: &'a Servers<'a>,
     pub clients: ClientCode,
     /// The first error of any run that uses the same external server or program. Once it is set, no run starts.
@@ -60,12 +64,10 @@ pub enum ClientCode {
 pub struct LiveRun {
     /// The recorded events.
     pub history: History,
-    /// Present if no attempt stayed within the tolerated lag. This run is then the attempt with the smallest lag.
-    pub lateness: Option<Lateness>,
     /// Says how an external deployment differs from the scenario's servers, if it does.
     pub other_deployment: Option<Text>,
-    /// The largest lag behind schedule.
-    pub(super) lag: Duration,
+    /// The largest lag behind schedule, rounded up to milliseconds.
+    pub(super) lag: Span,
     /// Empty unless the clients ran the user's program.
     pub(super) transcript: Transcript,
     /// The Unix time at the start of the run, in microseconds.
@@ -75,14 +77,42 @@ pub struct LiveRun {
 /// Servers that are ready for a run.
 #[expect(clippy::large_enum_variant, reason = "there is only one value per attempt")]
 enum RunningServers {
-    Redis { group: ServerGroup, servers: RealServers, other_deployment: Option<Text> },
+    Redis { group: ServerGroup, servers: RealServers },
     Service(Box<dyn LiveService>),
 }
 
+impl LiveRun {
+    pub(super) fn measurements(&self, simulation: Agreement) -> WallClockRun {
+        let started_at = DateTime::from_timestamp_millis(self.epoch / 1_000).unwrap_or_default().to_string();
+        WallClockRun { started_at, round_trip: None, key_prefix: None, lag: self.lag, simulation }
+    }
+
+    pub(super) fn set_measurements(&mut self, measurements: WallClockRun) {
+        self.history.header.live.as_mut().expect("the run is live").wall_clock = Some(measurements);
+    }
+}
+
 impl Launch<'_> {
-    /// Executes the run, with new servers and clients in each attempt.
+    /// Executes the run on servers that it starts.
     pub fn run(&self) -> Result<LiveRun, LiveError> {
-        repeat_while_late(|| self.attempt()).inspect_err(|error| self.failure.record(error))
+        let mut attempts = (1..MAX_STARTS).map(|_| self.attempt());
+        let result = attempts.find(|result| !result.as_ref().is_err_and(LiveError::is_transient));
+        result.unwrap_or_else(|| self.attempt()).inspect_err(|error| self.failure.record(error))
+    }
+
+    /// Executes the run on external servers.
+    pub fn run_remote(&self, Remote { keyspaces, keys, other_deployment }: Remote) -> Result<LiveRun, LiveError> {
+        let ClientCode::Lock(spec) = &self.clients else { unreachable!("programs run only on local servers") };
+        let mut supervisor = Supervisor::start()?;
+        supervisor.register(&CleanupItem::Keys(keys))?;
+        let (database, proxies) = (self.start_database(&mut supervisor)?, self.open_proxies()?);
+        let clients = Clients::Workers(WorkerGroup::launch(spec.clone(), &proxies, &mut supervisor)?);
+        let context = LiveContext::new(self.plan.clone(), clients, proxies, database, ClockSource::wall(), supervisor);
+        let servers = external::describe(&keyspaces);
+        let backend = RemoteBackend::connect(keyspaces, context)?;
+        let (mut run, backend) = run_with(self.plan.clone(), backend, self.choices.clone())?;
+        backend.add_late_replies(&mut run.history);
+        Ok(LiveRun { other_deployment, ..self.finish(run, servers, &backend.context) })
     }
 
     fn attempt(&self) -> Result<LiveRun, LiveError> {
@@ -97,9 +127,9 @@ impl Launch<'_> {
         })?;
         let (plan, choices) = (self.plan.clone(), self.choices.clone());
         Ok(match servers {
-            RunningServers::Redis { group, servers, other_deployment } => {
+            RunningServers::Redis { group, servers } => {
                 let (run, backend) = run_with(plan, RedisBackend::new(group, context), choices)?;
-                LiveRun { other_deployment, ..self.finish(run, servers, &backend.context) }
+                self.finish(run, servers, &backend.context)
             }
             RunningServers::Service(service) => {
                 let servers = setup::temporary(service.name(), ServerTopology::Standalone);
@@ -116,11 +146,14 @@ impl Launch<'_> {
             Some(SeparateDatabase::Postgres(server)) => {
                 real.push(setup::temporary(server.name(), ServerTopology::Standalone))
             }
-            Some(SeparateDatabase::SimulatedMysql(_)) => simulated = Some("MySQL".to_owned()),
+            Some(SeparateDatabase::Simulated(_)) => {
+                simulated = Some(if self.plan.data.engine == Engine::Mysql { "MySQL" } else { "PostgreSQL" }.to_owned())
+            }
             None => {}
         }
         let servers = Vec::from_iter(real.iter().map(|servers| servers.software.as_str())).join(" + ");
-        history.header.live = Some(Box::new(setup::describe(real, &self.plan, self.clock, &history)));
+        history.header.live =
+            Some(Box::new(setup::describe(real, &self.plan, self.clock, simulated.is_some(), &history)));
         history.header.environment = Environment::Servers { servers, simulated, clock: self.clock };
         // The header omits the simulator's default epoch.
         history.header.epoch = Some(context.epoch()).filter(|epoch| *epoch != EPOCH);
@@ -128,9 +161,8 @@ impl Launch<'_> {
             Clients::Workers(_) => Transcript::default(),
             Clients::Adapters(adapters) => adapters.transcript(),
         };
-        let lag = context.clock.max_lag();
-        let lateness = Lateness::if_late(lag, self.tolerance);
-        LiveRun { history, lateness, other_deployment: None, lag, transcript, epoch: context.epoch() }
+        let lag = Span::from_millis(context.clock.max_lag().as_micros().div_ceil(1_000) as u64);
+        LiveRun { history, other_deployment: None, lag, transcript, epoch: context.epoch() }
     }
 
     fn start(&self) -> Result<(RunningServers, LiveContext), LiveError> {
@@ -139,15 +171,9 @@ impl Launch<'_> {
             Clock::Virtual => ClockSource::Virtual,
             Clock::Wall { .. } => ClockSource::wall(),
         };
-        let start_database =
-            |config| SeparateDatabase::start(config, self.clock, self.plan.clients.len(), &mut supervisor);
-        let database = self.plan.data.separate_database().map(start_database).transpose()?;
+        let database = self.start_database(&mut supervisor)?;
         let mut servers = self.start_servers(&clock, &mut supervisor)?;
-        // The plan counts the Sentinels as one machine, but a program can connect to each of them.
-        let further_sentinels = if self.plan.sentinels().is_some() { sentinel::COUNT - 1 } else { 0 };
-        let address_count = self.plan.nodes.len() + further_sentinels;
-        let proxies = self.plan.clients.iter().map(|_| Proxy::open(address_count));
-        let mut proxies = proxies.collect::<Result<Vec<_>, _>>().map_err(LiveError::listen)?;
+        let mut proxies = self.open_proxies()?;
         let clients = match (&self.clients, &mut servers) {
             (ClientCode::Lock(spec), _) => {
                 Clients::Workers(WorkerGroup::launch(spec.clone(), &proxies, &mut supervisor)?)
@@ -160,12 +186,26 @@ impl Launch<'_> {
         Ok((servers, LiveContext::new(self.plan.clone(), clients, proxies, database, clock, supervisor)))
     }
 
+    /// Whoever names a Redis wants to test that, and need not install PostgreSQL for it.
+    fn start_database(&self, supervisor: &mut Supervisor) -> Result<Option<SeparateDatabase>, LiveError> {
+        let is_optional = matches!(self.servers, Servers::ExternalRedis { .. });
+        let start =
+            |config| SeparateDatabase::start(config, self.clock, self.plan.clients.len(), is_optional, supervisor);
+        self.plan.data.separate_database().map(start).transpose()
+    }
+
+    fn open_proxies(&self) -> Result<Vec<Proxy>, LiveError> {
+        raise_descriptor_limit();
+        // The plan counts the Sentinels as one machine, but a program can connect to each of them.
+        let further_sentinels = if self.plan.sentinels().is_some() { sentinel::COUNT - 1 } else { 0 };
+        let proxies = self.plan.clients.iter().map(|_| Proxy::open(self.plan.nodes.len() + further_sentinels));
+        proxies.collect::<Result<_, _>>().map_err(LiveError::listen)
+    }
+
     fn start_servers(&self, clock: &ClockSource, supervisor: &mut Supervisor) -> Result<RunningServers, LiveError> {
         let service: Box<dyn LiveService> = match self.servers {
             Servers::Redis { binary } => return self.start_redis(*binary, clock, supervisor),
-            Servers::ExternalRedis { server, original } => {
-                return self.connect_redis(server, original, supervisor);
-            }
+            Servers::ExternalRedis { .. } => unreachable!("external servers are running"),
             Servers::Postgres => Box::new(self.start_postgres(&supervisor.create_temp_dir()?)?),
             Servers::Etcd => Box::new(LiveEtcd::start(&supervisor.create_temp_dir()?)?),
             Servers::ZooKeeper => Box::new(LiveZooKeeper::start(&supervisor.create_temp_dir()?)?),
@@ -191,32 +231,18 @@ impl Launch<'_> {
         let group = ServerGroup::launch(&redis, &dir, &self.plan, clock, access)?;
         supervisor.register_processes(group.process_ids())?;
         let servers = setup::temporary(redis.version().to_owned(), planned_topology(&self.plan));
-        Ok(RunningServers::Redis { group, servers, other_deployment: None })
-    }
-
-    /// Checks the run's commands, then connects to the external Redis servers. `original` is the plan with the
-    /// scenario's own masters and replicas, which `self.plan` has merged into one server.
-    fn connect_redis(
-        &self,
-        redis: &External,
-        original: &Arc<Plan>,
-        supervisor: &mut Supervisor,
-    ) -> Result<RunningServers, LiveError> {
-        let needs_cluster = original.replication.failover == FailoverMode::Cluster;
-        let simulated = simulate(original, self.choices).history;
-        let (keyspaces, keys) = redis.endpoint.open(&self.plan, &simulated, needs_cluster, &redis.prefix)?;
-        versions(&keyspaces)
-            .iter()
-            .try_for_each(|version| unsupported::check_external(original, self.choices, version))?;
-        supervisor.register(&CleanupItem::Keys(keys))?;
-        let other_deployment = keyspaces.iter().find_map(|keyspace| mismatch(original, &keyspace.deployment));
-        let servers = external::describe(&keyspaces);
-        let group = ServerGroup::external(keyspaces)?;
-        Ok(RunningServers::Redis { group, servers, other_deployment })
+        Ok(RunningServers::Redis { group, servers })
     }
 
     fn start_postgres(&self, dir: &Path) -> Result<LivePostgres, LiveError> {
         let clock = has_clock_faults(&self.plan).then(|| adjustable_clock(dir)).transpose()?;
         LivePostgres::start(dir, self.plan.database_settings, clock, self.plan.clients.len())
     }
+}
+
+fn raise_descriptor_limit() {
+    let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
+    let wanted = maximum.map_or(WANTED_DESCRIPTORS, |maximum| maximum.min(WANTED_DESCRIPTORS));
+    // If this fails, a run that needs more descriptors reports it.
+    let _ = setrlimit(Resource::Nofile, Rlimit { current: current.map(|current| current.max(wanted)), maximum });
 }

@@ -2,31 +2,31 @@
 //!
 //! [`run`] and [`Adapter`] only decide what to run. Both then go through [`Launch`].
 
+mod divergence;
 mod end;
 mod external;
-mod lateness;
 mod launch;
-mod margin;
 mod program;
 mod servers;
 mod setup;
 mod start_limiter;
 mod unsupported;
+mod validity;
 
 pub use external::External;
-pub use lateness::Lateness;
 pub use launch::LiveRun;
 pub use program::Adapter;
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 
+use locklab_core::checker::check;
 use locklab_core::choices::Choices;
-use locklab_core::history::History;
+use locklab_core::history::WallClockRun;
+use locklab_core::i18n::Text;
 use locklab_core::locks::dsl::RenewalInterval;
 use locklab_core::locks::{Implementation, LockSpec};
-use locklab_core::scenario::Scenario;
+use locklab_core::scenario::{Expectation, Scenario};
 use locklab_core::simulator::{Model, NotApplicable, Plan, Run, run_with};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
@@ -34,6 +34,7 @@ use locklab_core::tr;
 use self::end::{FinitePlan, end_of};
 use self::launch::{ClientCode, Launch};
 use self::servers::Servers;
+use self::validity::Reference;
 use crate::client::WorkerSpec;
 use crate::clock::source::Clock;
 use crate::error::{FirstFailure, LiveError};
@@ -53,6 +54,8 @@ pub struct LiveRequest<'a> {
     pub scenario: &'a Scenario,
     /// The lock under test.
     pub lock: &'a LockSpec,
+    /// The result that the run must have, if the scenario states one for this lock.
+    pub expectation: Option<&'a Expectation>,
     /// Whether the [`Choices`] determine the order of simultaneous events. If not, the scenario file's order applies.
     pub reorders_events: bool,
 }
@@ -104,23 +107,71 @@ impl LiveOptions {
 
 /// Runs a scenario against real servers. All processes, files and keys are cleaned up, even if this process is killed.
 ///
+/// Before the first write to an external server, `announce` gets a line with the prefix of the run's keys.
 /// Whatever could not be removed from an external server is recorded for [`take_leftovers`](crate::take_leftovers).
 ///
 /// # Errors
 /// Fails if the scenario cannot run with these options, or if a server cannot be started or reached.
-pub fn run(request: LiveRequest<'_>, options: &LiveOptions, choices: Choices) -> Result<LiveRun, LiveError> {
-    let ValidRun { plan, servers, clock, transform, tolerance, .. } = validate(request, options, &choices)?;
-    let clients = ClientCode::Lock(WorkerSpec::new(&request.scenario.name, request.source, request.lock, transform));
+pub fn run(
+    request: LiveRequest<'_>,
+    options: &LiveOptions,
+    choices: Choices,
+    announce: &dyn Fn(Text),
+) -> Result<LiveRun, LiveError> {
+    let valid = validate(request, options, &choices)?;
+    let request = LiveRequest { scenario: &valid.scenario, ..request };
     let own_failure = FirstFailure::default();
-    let failure = servers.shared_failure().unwrap_or(&own_failure);
-    let run = Launch { plan, choices: &choices, clock, tolerance, servers: &servers, clients, failure }.run()?;
+    let failure = options.external.as_ref().map_or(&own_failure, |external| &external.failure);
+    let spec = WorkerSpec::new(&request.scenario.name, request.source, request.lock, valid.transform);
+    let (plan, clients) = (valid.finite.plan.clone(), ClientCode::Lock(spec));
+    let launch = Launch { plan, choices: &choices, clock: valid.clock, servers: &valid.servers, clients, failure };
+    let run = match valid.clock {
+        Clock::Virtual => launch.run()?,
+        Clock::Wall { .. } => {
+            run_on_wall_clock(launch, request, &valid, announce).inspect_err(|error| failure.record(error))?
+        }
+    };
     unsupported::check_history(&run.history)?;
+    Ok(run)
+}
+
+/// Executes a run, and compares it with a simulation that has the measured round trips.
+fn run_on_wall_clock(
+    mut launch: Launch,
+    request: LiveRequest,
+    valid: &ValidRun,
+    announce: &dyn Fn(Text),
+) -> Result<LiveRun, LiveError> {
+    let remote = match launch.servers {
+        Servers::ExternalRedis { server, original } => Some(server.connect(original, &valid.finite, launch.choices)?),
+        Servers::Redis { .. } | Servers::Postgres | Servers::Etcd | Servers::ZooKeeper => None,
+    };
+    let round_trips = Vec::from_iter(remote.iter().flat_map(|remote| &remote.keyspaces).map(|it| it.round_trip()));
+    let round_trip = round_trips.iter().max().map(|longest| longest.rounded_down());
+    let key_prefix = remote.as_ref().map(|remote| remote.keys.prefix.clone());
+    let reference = Reference::new(request, launch.choices, round_trips)?;
+    if let Some((prefix, round_trip)) = key_prefix.as_ref().zip(round_trip) {
+        let time = Span::from_secs((STARTUP_TIME + reference.expected_time()).as_millis().div_ceil(1_000));
+        announce(tr!(
+            "writing only to {prefix}*, for about {time} at a round trip of {round_trip}",
+            prefix,
+            time,
+            round_trip
+        ));
+    }
+    Arc::make_mut(&mut launch.plan).time_limit = Some(reference.time_limit());
+    let mut run = remote.map_or_else(|| launch.run(), |remote| launch.run_remote(remote))?;
+    let simulation = reference.judge(&run.history, run.lag, valid.transform.scale);
+    run.set_measurements(WallClockRun { round_trip, key_prefix, ..run.measurements(simulation) });
     Ok(run)
 }
 
 /// Estimates how long [`run`] takes, without contacting a server. A run that it would reject takes no time.
 pub fn expected_time(request: LiveRequest<'_>, options: &LiveOptions, choices: &Choices) -> Span {
-    let Ok(ValidRun { plan, clock, simulated, .. }) = validate(request, options, choices) else { return Span::ZERO };
+    let Ok(ValidRun { finite: FinitePlan { plan, simulated, .. }, clock, .. }) = validate(request, options, choices)
+    else {
+        return Span::ZERO;
+    };
     let waiting = match clock {
         Clock::Virtual => paced_time(plan.replication, &simulated),
         Clock::Wall { .. } => end_of(&simulated).since(Time::START),
@@ -130,13 +181,13 @@ pub fn expected_time(request: LiveRequest<'_>, options: &LiveOptions, choices: &
 
 /// A request that the servers and the clock can execute.
 struct ValidRun<'a> {
-    plan: Arc<Plan>,
+    /// The scenario whose simulation the run is compared with.
+    scenario: Scenario,
     servers: Servers<'a>,
     clock: Clock,
     transform: Transform,
-    tolerance: Duration,
     /// The same run on the models.
-    simulated: History,
+    finite: FinitePlan,
 }
 
 fn validate<'a>(
@@ -159,19 +210,32 @@ fn validate<'a>(
         Clock::Wall { scale } => scale.max(1),
     };
     let transform = Transform { scale, ..servers.transform() };
-    let mut scenario = request.scenario.clone();
-    transform.apply(&mut scenario);
+    let transformed = |transform: Transform| {
+        let mut scenario = request.scenario.clone();
+        transform.apply(&mut scenario);
+        scenario
+    };
+    let scenario = transformed(transform);
     if scale > 1 {
         check_time_scale(&scenario, request.lock, scale)?;
     }
-    let FinitePlan { plan, simulated } =
-        FinitePlan::new(Arc::new(request.plan(&scenario)?), &scenario, clock, choices)?;
-    let mut tolerance = Duration::ZERO;
-    if clock != Clock::Virtual {
-        tolerance = margin::tolerance(request.scenario, scale, request.lock, choices)?;
-        servers.check_tolerance(tolerance)?;
+    let plan = Arc::new(request.plan(&scenario)?);
+    let finite = match clock {
+        Clock::Virtual => FinitePlan::as_simulated(plan, choices)?,
+        Clock::Wall { .. } => FinitePlan::on_wall_clock(plan, &scenario, choices)?,
+    };
+    let verdict = |run: &FinitePlan| check(&run.simulated).run_verdict;
+    let unscaled = || FinitePlan::as_simulated(Arc::new(request.plan(&transformed(servers.transform()))?), choices);
+    if scale > 1 && verdict(&finite) != verdict(&unscaled()?) {
+        return Err(LiveError::not_applicable(tr!(
+            "at {scale}x speed even the simulation has another result, as not every timer can be scaled; \
+             omit --time-scale",
+            scale
+        )));
     }
-    Ok(ValidRun { plan, servers, clock, transform, tolerance, simulated })
+    // One server cannot stand for a cluster in the comparison, because it has no hash slots.
+    let merges_nodes = transform.merges_nodes && !original_plan.replication.is_cluster();
+    Ok(ValidRun { scenario: transformed(Transform { merges_nodes, ..transform }), servers, clock, transform, finite })
 }
 
 /// Rejects a time scale that would require rounding a duration in a command, or changing the lock definition.

@@ -2,7 +2,6 @@
 
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
 
 use locklab_core::scenario::Topology;
 use locklab_core::simulator::Plan;
@@ -11,7 +10,7 @@ use locklab_core::tr;
 use super::{External, LiveOptions, unsupported};
 use crate::clock::has_clock_faults;
 use crate::clock::source::Clock;
-use crate::error::{FirstFailure, LiveError};
+use crate::error::LiveError;
 use crate::transform::Transform;
 
 /// The servers of a run. Locklab starts all but the external ones.
@@ -78,16 +77,6 @@ impl<'a> Servers<'a> {
         Err(if is_external { LiveError::needs_local_servers(reason) } else { LiveError::not_applicable(reason) })
     }
 
-    /// Rejects a wall-clock run that tolerates no lag, if it could use the virtual clock instead.
-    pub fn check_tolerance(&self, tolerance: Duration) -> Result<(), LiveError> {
-        if tolerance.is_zero() && matches!(self, Servers::Redis { .. }) {
-            return Err(LiveError::not_applicable(tr!(
-                "a message delay of 1 ms changes the outcome; omit --clock and --time-scale to use the virtual clock"
-            )));
-        }
-        Ok(())
-    }
-
     /// Returns the changes that fit a scenario to these servers.
     pub fn transform(&self) -> Transform {
         match self {
@@ -95,14 +84,6 @@ impl<'a> Servers<'a> {
             Servers::ExternalRedis { original, .. } => {
                 Transform { merges_nodes: original.is_replicated, ..Transform::NONE }
             }
-        }
-    }
-
-    /// Returns the failure record that all runs on the same external server share, or `None` for local servers.
-    pub fn shared_failure(&self) -> Option<&FirstFailure> {
-        match self {
-            Servers::Redis { .. } | Servers::Postgres | Servers::Etcd | Servers::ZooKeeper => None,
-            Servers::ExternalRedis { server, .. } => Some(&server.failure),
         }
     }
 }

@@ -4,6 +4,7 @@ use locklab_core::history::{
     ClientStep, EventKind, FaultEvent, History, LiveSetup, RealServers, RunPart, ServerTopology,
 };
 use locklab_core::resource::ResourceStore;
+use locklab_core::scenario::FaultKind;
 use locklab_core::servers::database::Engine;
 use locklab_core::simulator::Plan;
 
@@ -22,13 +23,23 @@ pub fn temporary(software: String, topology: ServerTopology) -> RealServers {
 }
 
 /// Describes a finished run. A fault that never happened is left out.
-pub fn describe(servers: Vec<RealServers>, plan: &Plan, clock: Clock, history: &History) -> LiveSetup {
+pub fn describe(
+    servers: Vec<RealServers>,
+    plan: &Plan,
+    clock: Clock,
+    simulates_database: bool,
+    history: &History,
+) -> LiveSetup {
+    let plans_reset = plan.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Reset { .. }));
     let faults = history.events.iter().filter_map(|event| match &event.kind {
+        EventKind::Fault(FaultEvent::Reset { .. }) if !plans_reset => Some(Real(RunPart::NetworkFault)),
         EventKind::Fault(event) => fault(event),
         _ => None,
     });
     let mut setup = LiveSetup { servers, ..LiveSetup::default() };
-    for realism in clients_and_clocks(plan, clock).into_iter().chain(dependencies(plan)).chain(faults) {
+    for realism in
+        clients_and_clocks(plan, clock).into_iter().chain(dependencies(plan, simulates_database)).chain(faults)
+    {
         match realism {
             Real(part) => setup.real.insert(part),
             Simulated(part) => setup.simulated.insert(part),
@@ -50,12 +61,13 @@ fn clients_and_clocks(plan: &Plan, clock: Clock) -> Vec<Realism> {
 }
 
 /// Returns the stores and the third party, if the clients have steps for them.
-fn dependencies(plan: &Plan) -> Vec<Realism> {
+fn dependencies(plan: &Plan, simulates_database: bool) -> Vec<Realism> {
     let steps: Vec<ClientStep> = plan.clients.iter().flat_map(|client| client.worker.steps.iter().copied()).collect();
     let uses_data = steps.iter().any(|step| step.is_request() && *step != ClientStep::Call);
     let stores = plan.data.cells.iter().filter_map(|cell| match cell.store {
         ResourceStore::Database if plan.data.engine == Engine::Mysql => Some(Simulated(RunPart::MysqlData)),
         _ if !uses_data || !cell.kind.has_data() => None,
+        ResourceStore::Database if simulates_database => Some(Simulated(RunPart::PostgresqlData)),
         ResourceStore::Database => Some(Real(RunPart::PostgresqlData)),
         ResourceStore::Redis => Some(Real(RunPart::RedisData)),
         ResourceStore::Separate => Some(Simulated(RunPart::DataStore)),

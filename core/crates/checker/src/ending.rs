@@ -49,8 +49,6 @@ pub enum Ending {
 pub enum Doubt {
     /// A fault of the scenario had no effect.
     IneffectiveFault,
-    /// A live run fell behind its schedule. Only its driver knows that.
-    Late,
     /// An update or a call could still take effect at the time limit, although nobody was waiting for it.
     PendingEffect,
     /// A client was still waiting at the end.

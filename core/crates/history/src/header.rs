@@ -6,7 +6,7 @@ use locklab_i18n::{Text, tr};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::{
-    Access, CellId, EffectId, EffectStep, Environment, EnvironmentClock, LiveSetup, Machine, OperationId,
+    Access, Agreement, CellId, EffectId, EffectStep, Environment, EnvironmentClock, LiveSetup, Machine, OperationId,
     PlannedEffect, ResourceInfo, ResourceKind, Schedule,
 };
 use crate::time::{Span, Time};
@@ -125,6 +125,14 @@ impl Header {
             }
             (_, Some(live)) => Some(live.description(1)),
             (environment, None) => Some(tr!("Ran on {servers}.", servers = environment.description())),
+        }
+    }
+
+    /// Returns why a live run has no verdict, as a clause, if it is [inconclusive](Agreement::Inconclusive).
+    pub fn inconclusive(&self) -> Option<&Text> {
+        match &self.live.as_ref()?.wall_clock.as_ref()?.simulation {
+            Agreement::Inconclusive { cause, .. } => Some(cause),
+            Agreement::Agrees { .. } | Agreement::Differs { .. } | Agreement::NotSimulated => None,
         }
     }
 

@@ -51,7 +51,7 @@ pub use header::{AdaptedFaults, ClientInfo, Guarantees, Header, LockInfo, NodeIn
 pub use jsonl::{HistoryError, HistoryErrorKind};
 pub use lease::{ActiveLease, ActiveLeases};
 pub use lease_index::{Lease, LeaseIndex, NEVER, Term};
-pub use live_setup::{LiveSetup, RealServers, RunPart, ServerTopology};
+pub use live_setup::{Agreement, LiveSetup, RealServers, RunPart, ServerTopology, WallClockRun};
 pub use lock::{InvalidValue, LockEvent, LockFailure, Mode, ValueUse};
 pub use locklab_guards::{Guard, Rejects};
 pub use margins::{Margins, RenewalMargin};

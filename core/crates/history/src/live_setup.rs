@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use locklab_i18n::{Text, tr};
 use serde::{Deserialize, Serialize};
 
+use crate::time::Span;
+
 /// The servers and the other parts of a live run. A part that the run did not use is in neither set.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LiveSetup {
@@ -14,6 +16,39 @@ pub struct LiveSetup {
     pub real: BTreeSet<RunPart>,
     /// The parts that Locklab stood in for.
     pub simulated: BTreeSet<RunPart>,
+    /// Present if the run was in real time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wall_clock: Option<WallClockRun>,
+}
+
+/// What a reader needs to check a run in real time.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WallClockRun {
+    /// Time zero by the server's clock, such as `2027-01-02 09:30:00.125 UTC`.
+    pub started_at: String,
+    /// The round trip to the farthest of the user's servers, measured before the run.
+    pub round_trip: Option<Span>,
+    /// What the run's keys began with on the user's servers.
+    pub key_prefix: Option<String>,
+    /// The longest time by which Locklab was late for an event.
+    pub lag: Span,
+    /// The comparison with a simulation that has that round trip.
+    pub simulation: Agreement,
+}
+
+/// How a live run compares with its simulation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[expect(missing_docs, reason = "the variants document their fields")]
+pub enum Agreement {
+    /// The verdicts are the same, and the same faults took effect. A `note` qualifies that.
+    Agrees { note: Option<Text> },
+    /// They differ, and the lag does not explain it. The `details` say where the runs part.
+    Differs { details: Text },
+    /// The run has no verdict. The `cause` is a clause, and the `details` say what to change.
+    Inconclusive { cause: Text, details: Text },
+    /// The clients ran the user's program, or sent commands that are not modelled.
+    NotSimulated,
 }
 
 /// The real servers of one service.
@@ -97,10 +132,43 @@ impl LiveSetup {
         };
         let [real, simulated] =
             [&self.real, &self.simulated].map(|parts| Vec::from_iter(parts.iter().map(|part| part.name())));
-        if simulated.is_empty() {
-            return tr!("{place} The {real} were real.", place, real);
-        }
-        tr!("{place} The {real} were real. Locklab simulated the {simulated}.", place, real, simulated)
+        let parts = match simulated[..] {
+            [] => tr!("{place} The {real} were real.", place, real),
+            _ => tr!("{place} The {real} were real. Locklab simulated the {simulated}.", place, real, simulated),
+        };
+        let lacks_database = self.simulated.contains(&RunPart::PostgresqlData);
+        let reason = lacks_database.then(|| tr!("PostgreSQL is not installed."));
+        let measurements = self.wall_clock.iter().flat_map(WallClockRun::sentences);
+        reason.into_iter().chain(measurements).fold(parts, |left, right| tr!("{left} {right}", left, right))
+    }
+}
+
+impl WallClockRun {
+    fn sentences(&self) -> impl Iterator<Item = Text> {
+        let WallClockRun { started_at, lag, .. } = self;
+        let start = match self.round_trip.zip(self.key_prefix.as_ref()) {
+            Some((round_trip, prefix)) => tr!(
+                "It began at {started_at}, with a round trip of {round_trip} and the key prefix `{prefix}`.",
+                started_at,
+                round_trip,
+                prefix
+            ),
+            None => tr!("It began at {started_at}.", started_at),
+        };
+        let (comparison, details) = match &self.simulation {
+            Agreement::Agrees { note } => {
+                (tr!("The simulation agrees, and Locklab lagged by at most {lag}.", lag), note.as_ref())
+            }
+            Agreement::Differs { details } => (
+                tr!("The simulation disagrees, and Locklab's lag of at most {lag} does not explain that.", lag),
+                Some(details),
+            ),
+            Agreement::Inconclusive { details, .. } => (details.clone(), None),
+            Agreement::NotSimulated => {
+                (tr!("It has no simulation to compare with. Locklab lagged by at most {lag}.", lag), None)
+            }
+        };
+        [start, comparison].into_iter().chain(details.cloned())
     }
 }
 

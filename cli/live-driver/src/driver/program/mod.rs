@@ -4,12 +4,12 @@
 
 mod calibration;
 mod control;
+mod lateness;
 mod plan;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 use locklab_core::choices::Choices;
 use locklab_core::history::Guard;
@@ -18,23 +18,15 @@ use locklab_core::lock_review::{OptionalCalls, Program, ProgramRun, TrialError};
 use locklab_core::scenario::{FaultTime, Scenario};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use self::calibration::Calibration;
-use super::lateness::MIN_ATTAINABLE_LAG;
+use self::lateness::{MIN_ATTAINABLE_LAG, reject_if_late, repeat_while_late};
 use super::launch::{ClientCode, Launch, LiveRun};
 use super::servers::Servers;
 use crate::adapter::{AdapterSpec, messages, name_scripts};
 use crate::clock::source::Clock;
 use crate::error::{FirstFailure, LiveError, LiveErrorKind};
 use crate::transform::Transform;
-
-/// The driver may fall behind schedule by the TTL divided by this. For Locklab's own locks the tolerance is found by
-/// simulation, but a program cannot be simulated.
-const TOLERANCE_DIVISOR: u32 = 10;
-
-/// The file descriptor limit to request, which is the maximum on macOS. Parallel runs exceed the usual 1,024.
-const WANTED_DESCRIPTORS: u64 = 10_240;
 
 /// The lock key and the number of nodes. Scenarios that agree on both share a calibration.
 type CalibrationKey = (Arc<str>, u8);
@@ -72,7 +64,6 @@ impl<'a> Attempt<'a> {
 impl Adapter {
     /// Prepares to run a shell command as each client. `command` must come from the user's own command line.
     pub fn new(command: &str, server_binary: Option<PathBuf>) -> Adapter {
-        raise_descriptor_limit();
         let (calibrations, failure, direct_failure) = Default::default();
         Adapter { command: command.to_owned(), server_binary, calibrations, failure, direct_failure }
     }
@@ -103,7 +94,7 @@ impl Adapter {
         let mut scripts = calibration.scripts;
         name_scripts(&mut scripts, &run.history, &run.transcript.scripts);
         // A time difference within this run's lag, plus the noise of an idle machine, must not lead to a finding.
-        let timing_margin = Span::from_millis((run.lag + MIN_ATTAINABLE_LAG).as_millis() as u64);
+        let timing_margin = run.lag + MIN_ATTAINABLE_LAG;
         (run.history.header.scripts, run.history.header.timing_margin) = (scripts, timing_margin);
         Ok(run)
     }
@@ -167,7 +158,6 @@ impl Adapter {
         let spec =
             AdapterSpec { command: self.command.clone(), watchdog: calibration.watchdog.clone(), bypasses_proxy };
         let launch = Launch {
-            tolerance: Duration::from_micros(plan.params[0].ttl.micros()) / TOLERANCE_DIVISOR,
             plan: Arc::new(plan),
             choices,
             clock: Clock::Wall { scale },
@@ -175,7 +165,7 @@ impl Adapter {
             clients: ClientCode::Program(spec),
             failure,
         };
-        launch.run()
+        repeat_while_late(launch.plan.params[0].ttl, || launch.run())
     }
 }
 
@@ -199,20 +189,6 @@ impl Program for Adapter {
         let skip_release = calibration.watchdog.is_active && calibration::can_skip_release(scenario, run);
         OptionalCalls { skip_release, ..calibration.calls }
     }
-}
-
-/// Rejects a late run, from which nothing may be concluded about the program.
-fn reject_if_late(run: LiveRun) -> Result<LiveRun, LiveError> {
-    let Some(lateness) = run.lateness else { return Ok(run) };
-    let hint = tr!("use a longer TTL, or retry when the machine is idle");
-    Err(LiveError::new(LiveErrorKind::Late, lateness.message()).with_hint(hint))
-}
-
-fn raise_descriptor_limit() {
-    let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
-    let wanted = maximum.map_or(WANTED_DESCRIPTORS, |maximum| maximum.min(WANTED_DESCRIPTORS));
-    // If this fails, a run that needs more descriptors reports it.
-    let _ = setrlimit(Resource::Nofile, Rlimit { current: current.map(|current| current.max(wanted)), maximum });
 }
 
 /// Drops the microseconds, which are only noise in a real program's run.

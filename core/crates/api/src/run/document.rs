@@ -20,9 +20,8 @@ impl RunResult {
     pub fn headline(&self) -> (Text, TextTone) {
         let Some(run) = self.checked() else { return (tr!("Not applicable"), TextTone::Muted) };
         let text = run.report.headline(&run.history).text();
-        let text = match run.lateness {
-            Some(_) if run.report.passes() => tr!("Not fully tested: the live run was late"),
-            Some(_) => tr!("{text}, but the live run was late", text),
+        let text = match run.history.header.inconclusive() {
+            Some(cause) => tr!("Inconclusive: {cause}. Seen: \"{text}\"", cause, text),
             None => text,
         };
         (text, run.ending().into())
@@ -276,7 +275,7 @@ fn write_findings(doc: &mut Document, run: &CheckedRun) {
     // Without these warnings, a reader could conclude that the lock tolerated the faults.
     let ineffective = run.report.ineffective_faults.iter().map(|fault| &fault.reason);
     let cut_off = run.cut_off_warning();
-    let caveats = [&run.lateness, &run.other_deployment, &run.long_delivery].into_iter().flatten();
+    let caveats = [&run.other_deployment, &run.long_delivery].into_iter().flatten();
     for warning in cut_off.iter().chain(ineffective).chain(caveats) {
         doc.field(TextTone::Warning.text(tr!("Warning")), warning);
     }

@@ -35,7 +35,6 @@ impl RunResult {
         let Some(run) = self.checked() else { return Vec::new() };
         let mut caveats = run.expectation.differences().to_vec();
         caveats.extend(run.cut_off_warning());
-        caveats.extend(run.lateness.clone());
         caveats.extend(run.other_deployment.clone());
         caveats.extend(run.long_delivery.clone());
         caveats.extend(self.ignored_note());
@@ -50,6 +49,9 @@ pub fn ladder(results: &[RunResult]) -> Ladder {
         RunStatus::Checked(run) => {
             let mut row = LadderRow::new(result.versioned_label(), &run.history, &run.report);
             row.mark = result.mark();
+            if run.is_inconclusive() {
+                (row.outcome, row.is_harmed) = (result.headline().0, false);
+            }
             row
         }
         RunStatus::NotApplicable { reason, .. } => {

@@ -224,7 +224,7 @@ impl LoadedScenario {
     }
 
     /// Returns the expectation for `lock`. Expectations describe the scenario as written, so overrides disable them.
-    pub(super) fn expectation(&self, lock: &LockSpec) -> Option<&Expectation> {
+    pub fn expectation(&self, lock: &LockSpec) -> Option<&Expectation> {
         if !self.overrides.is_empty() {
             return None;
         }

@@ -62,6 +62,11 @@ impl<'a> PreparedRun<'a> {
         history.header.adapted_faults = self.adapted_faults().map(Box::new);
         note_failures_without_faults(&mut history, self.scenario(), self.lock, self.choices.choices());
         let mut run = CheckedRun { timing, adaptations: self.adapted.adaptations.clone(), ..CheckedRun::new(history) };
+        run.replay_code = Some(self.replay_code(checksum));
+        run.implied_guard = self.loaded.scenario.implied_guard(self.lock).map(str::to_owned);
+        if run.is_inconclusive() {
+            return self.loaded.result(self.lock, RunStatus::Checked(Box::new(run)));
+        }
         // Rerun without each fault and setting, to tell which of them each root cause needs.
         counterfactual::add_triggers(&mut run, self.scenario(), &self.plan, &self.choices);
 
@@ -80,9 +85,7 @@ impl<'a> PreparedRun<'a> {
             run.assumptions = super::assumptions::relied_on(self.scenario(), self.lock, &run.history, &stated);
         }
         run.assumptions.extend(super::assumptions::library_wait(self.scenario(), self.lock, &run.report));
-        run.implied_guard = self.loaded.scenario.implied_guard(self.lock).map(str::to_owned);
         run.expectation = check_expectation(self.loaded.expectation(self.lock), &run);
-        run.replay_code = Some(self.replay_code(checksum));
         self.loaded.result(self.lock, RunStatus::Checked(Box::new(run)))
     }
 

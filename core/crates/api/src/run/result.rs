@@ -1,6 +1,6 @@
 //! The result of a run.
 
-use locklab_checker::{Doubt, Ending, Harm, Report, RunVerdict, Target};
+use locklab_checker::{Ending, Harm, Report, RunVerdict, Target};
 use locklab_explain::{Explanation, explain};
 use locklab_history::{EndReason, EventKind, History};
 use locklab_i18n::{Text, tr};
@@ -40,10 +40,9 @@ impl RunResult {
         }
     }
 
-    /// Sets the warnings of a live run: [`CheckedRun::lateness`] and [`CheckedRun::other_deployment`].
-    pub fn with_live_warnings(mut self, lateness: Option<Text>, other_deployment: Option<Text>) -> RunResult {
+    /// Sets [`CheckedRun::other_deployment`].
+    pub fn with_other_deployment(mut self, other_deployment: Option<Text>) -> RunResult {
         if let RunStatus::Checked(run) = &mut self.outcome {
-            run.lateness = lateness;
             run.other_deployment = other_deployment;
         }
         self
@@ -67,7 +66,7 @@ impl RunResult {
 
     /// Returns the verdict, or `None` if the run was not executed.
     pub fn verdict(&self) -> Option<RunVerdict> {
-        Some(self.checked()?.report.run_verdict)
+        self.checked().map(|run| if run.is_inconclusive() { RunVerdict::Unknown } else { run.report.run_verdict })
     }
 
     /// Returns whether the run met its expectation, or `None` if no expectation applies.
@@ -142,8 +141,6 @@ pub struct CheckedRun {
     pub replay_code: Option<ReplayCode>,
     /// Whether a replay reproduces the timestamps.
     pub timing: Reproducibility,
-    /// Describes the lag of a live run that fell behind schedule in every attempt.
-    pub lateness: Option<Text>,
     /// For a live run on the user's own servers, how those differ from the scenario's servers, if they do.
     pub other_deployment: Option<Text>,
     /// A warning if the data is intact, but a delivery took longer than `redeliver_after`.
@@ -163,14 +160,18 @@ impl CheckedRun {
     pub fn new(history: History) -> CheckedRun {
         let report = locklab_checker::check(&history);
         CheckedRun {
-            explanation: explain(&history, &report),
+            // The causes in an inconclusive run would blame the lock for Locklab's lag.
+            explanation: if history.header.inconclusive().is_some() {
+                Explanation::default()
+            } else {
+                explain(&history, &report)
+            },
             fix: LazyFix::default(),
             history,
             report,
             expectation: ExpectationResult::Absent,
             replay_code: None,
             timing: Reproducibility::Deterministic,
-            lateness: None,
             other_deployment: None,
             long_delivery: None,
             implied_guard: None,
@@ -182,13 +183,17 @@ impl CheckedRun {
 
     /// Returns how the run ended.
     pub fn ending(&self) -> Ending {
-        let ending = self.report.ending();
-        if self.lateness.is_some() { ending.with_doubt(Doubt::Late) } else { ending }
+        if self.is_inconclusive() { Ending::Unknown } else { self.report.ending() }
     }
 
-    /// Returns whether the result [passes](Report::passes), whatever the scenario expects. A late live run does not.
+    /// Returns whether this is a live run whose result Locklab itself may have caused. It neither passes nor fails.
+    pub fn is_inconclusive(&self) -> bool {
+        self.history.header.inconclusive().is_some()
+    }
+
+    /// Returns whether the result [passes](Report::passes), whatever the scenario expects.
     pub fn passes(&self) -> bool {
-        self.report.passes() && self.lateness.is_none()
+        self.report.passes() && !self.is_inconclusive()
     }
 
     /// Explains the guard that the lock implied, if there is one.

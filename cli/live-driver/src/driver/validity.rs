@@ -1,0 +1,249 @@
+//! Decides whether a wall-clock run stands, by comparing it with its simulation.
+//!
+//! The *lag* is the longest time by which the driver was late for an event. If the two runs have different results, the
+//! simulation is repeated with delays of up to that lag. If these can bring about the live result, Locklab may have
+//! caused it, and the run is inconclusive. Otherwise the difference is real.
+
+use std::sync::Arc;
+
+use locklab_core::checker::{Ending, RunVerdict, check};
+use locklab_core::choices::{ChoiceKind, Choices};
+use locklab_core::history::{Agreement, ClientStep, EndReason, EventKind, History, Machine};
+use locklab_core::i18n::Text;
+use locklab_core::scenario::{Expectation, Fault, FaultKind, FaultTime, LinkSettings, Scenario, Trigger};
+use locklab_core::simulator::{MAX_STEPS, Plan, simulate_once};
+use locklab_core::time::{Span, Time};
+use locklab_core::tr;
+use locklab_core::wire::{ClientId, NodeId};
+
+use super::LiveRequest;
+use super::divergence::first_divergence;
+use super::end::{FinitePlan, end_of};
+use crate::error::LiveError;
+
+/// Events that are closer than this can swap places on any network.
+const MIN_LAG: Span = Span::from_millis(1);
+
+/// How many simulations there are of each kind of delay.
+const TRIALS: u64 = 12;
+
+/// A run is stopped when it has taken twice its expected time, and this much more.
+const OVERSHOOT: Span = Span::from_secs(10);
+
+/// The simulation that a live run is compared with.
+pub struct Reference<'a> {
+    /// Its scenario is the one that runs live, with the time scale applied.
+    request: LiveRequest<'a>,
+    choices: &'a Choices,
+    /// The measured round trip to each node. Empty if the servers are on this machine.
+    round_trips: Vec<Span>,
+    run: FinitePlan,
+}
+
+/// What two runs must have in common to agree.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Outcome {
+    verdict: RunVerdict,
+    is_blocked: bool,
+    ineffective_faults: Vec<u32>,
+    meets_expectation: Option<bool>,
+}
+
+/// A way in which the driver's lag shows in a run.
+#[derive(Clone, Copy)]
+enum Delay {
+    /// All clients stand still at once.
+    Stall,
+    /// Each message is late.
+    Messages,
+    /// The starts, the work and the faults are late.
+    Timers,
+}
+
+impl<'a> Reference<'a> {
+    pub fn new(request: LiveRequest<'a>, choices: &'a Choices, round_trips: Vec<Span>) -> Result<Self, LiveError> {
+        let plan = with_round_trips(request.plan(request.scenario)?, &round_trips);
+        let run = FinitePlan::on_wall_clock(Arc::new(plan), request.scenario, choices)?;
+        Ok(Reference { request, choices, round_trips, run })
+    }
+
+    pub fn expected_time(&self) -> Span {
+        end_of(&self.run.simulated).since(Time::START)
+    }
+
+    /// Returns when the live run must end.
+    pub fn time_limit(&self) -> Time {
+        let overshoot = Time::START + self.expected_time() + self.expected_time() + OVERSHOOT;
+        self.run.plan.time_limit.map_or(overshoot, |limit| limit.min(overshoot))
+    }
+
+    /// Compares a live run, whose durations were divided by `scale`, with the simulation.
+    pub fn judge(&self, live: &History, lag: Span, scale: u32) -> Agreement {
+        let (seen, expected) = (self.outcome(live), self.outcome(&self.run.simulated));
+        let divergence = first_divergence(live, &self.run.simulated);
+        let mut sentences = Vec::from_iter(self.overshoot(live));
+        if !sentences.is_empty() && seen.verdict != RunVerdict::DataCorrupted {
+            let advice = tr!("Check whether the server or this machine is overloaded, and run it again.");
+            let details = join(sentences.into_iter().chain(divergence).chain([advice]));
+            return Agreement::Inconclusive { cause: tr!("the run took far longer than its simulation"), details };
+        }
+        if !self.run.is_modelled {
+            return Agreement::NotSimulated;
+        }
+        if seen == expected {
+            return Agreement::Agrees { note: sentences.pop().or_else(|| self.effect_of_network(&expected)) };
+        }
+        sentences.push(tr!("The simulation's result is \"{result}\".", result = headline(&self.run.simulated)));
+        sentences.extend(divergence);
+        if !self.with_lag(lag.max(MIN_LAG)).any(|delayed| delayed.reaches(&seen, &expected)) {
+            return Agreement::Differs { details: join(sentences) };
+        }
+        sentences.push(match scale {
+            1 => tr!(
+                "Run it on a quieter machine, or leave more than {lag} between events that must keep their order, \
+                      such as two starts, or the end of the work and of the lease.",
+                lag
+            ),
+            _ => tr!("Use a smaller --time-scale, or none."),
+        });
+        Agreement::Inconclusive { cause: lag_cause(lag), details: join(sentences) }
+    }
+
+    /// Says so if the run was stopped for taking too long.
+    fn overshoot(&self, live: &History) -> Option<Text> {
+        let is_cut_off = live.events.last()?.kind == EventKind::End(EndReason::TimeLimit);
+        let [taken, expected] = [end_of(live).since(Time::START), self.expected_time()].map(Span::rounded_down);
+        (is_cut_off && self.run.plan.time_limit != Some(self.time_limit()))
+            .then(|| tr!("Locklab stopped the run after {taken}; it should have taken {expected}.", taken, expected))
+    }
+
+    /// Says so if the result is due to the round trip, which a plain simulation of the file lacks.
+    fn effect_of_network(&self, expected: &Outcome) -> Option<Text> {
+        let one_way = Span(self.round_trips.iter().max()?.0 / 2).rounded_down();
+        let near = Reference::new(self.request, self.choices, Vec::new()).ok()?.run.simulated;
+        (self.outcome(&near) != *expected).then(|| {
+            let setting = format!("network.latency={}", self.request.scenario.network.default.latency + one_way);
+            tr!(
+                "The round trip matters: without it, the result is \"{result}\". \
+                 To study that, simulate with `--set {setting}`.",
+                result = headline(&near),
+                setting
+            )
+        })
+    }
+
+    /// Simulates the run with delays of up to `lag`.
+    fn with_lag(&self, lag: Span) -> impl Iterator<Item = Outcome> {
+        let trials =
+            (0..TRIALS).flat_map(|seed| [Delay::Stall, Delay::Messages, Delay::Timers].map(|delay| (seed, delay)));
+        trials.filter_map(move |(seed, delay)| {
+            let mut scenario = self.request.scenario.clone();
+            let mut random = Choices::seeded(seed);
+            delay.apply(&mut scenario, lag, &self.run.simulated, &mut random);
+            let plan = with_round_trips(self.request.plan(&scenario).ok()?, &self.round_trips);
+            let plan = Arc::new(Plan { time_limit: Some(self.time_limit()), ..plan });
+            let choices = if matches!(delay, Delay::Messages) { random } else { self.choices.clone() };
+            Some(self.outcome(&simulate_once(plan, choices, MAX_STEPS).ok()?.0.history))
+        })
+    }
+
+    fn outcome(&self, history: &History) -> Outcome {
+        let report = check(history);
+        // Metrics are left out, because any delay changes them.
+        let expectation = self.request.expectation.map(|it| Expectation { metrics: Vec::new(), ..it.clone() });
+        let faults = report.ineffective_faults.iter().map(|ineffective| ineffective.fault);
+        Outcome {
+            verdict: report.run_verdict,
+            is_blocked: report.ending() == Ending::Blocked,
+            ineffective_faults: faults.filter(|fault| *fault as usize <= self.request.scenario.faults.len()).collect(),
+            meets_expectation: expectation.map(|expectation| expectation.compare(&report, history).as_expected()),
+        }
+    }
+}
+
+impl Outcome {
+    /// Returns whether this departs from `expected` at least as far as `seen` does, where those first differ.
+    fn reaches(&self, seen: &Outcome, expected: &Outcome) -> bool {
+        if seen.verdict != expected.verdict {
+            (self.verdict.min(expected.verdict)..=self.verdict.max(expected.verdict)).contains(&seen.verdict)
+        } else if seen.is_blocked != expected.is_blocked {
+            self.is_blocked == seen.is_blocked
+        } else if seen.ineffective_faults != expected.ineffective_faults {
+            self.ineffective_faults != expected.ineffective_faults
+        } else {
+            self.meets_expectation == seen.meets_expectation
+        }
+    }
+}
+
+impl Delay {
+    fn apply(self, scenario: &mut Scenario, lag: Span, simulated: &History, random: &mut Choices) {
+        let mut pick = |count: usize| random.choose(ChoiceKind::Delay, count as u32) as usize;
+        let mut some_lag = || [Span::ZERO, Span(lag.0 / 4), lag, lag][pick(4)];
+        match self {
+            Delay::Messages => {
+                let (first, second) = (some_lag(), some_lag());
+                let links = scenario.network.links.iter_mut().map(|(.., link)| link);
+                for link in links.chain([&mut scenario.network.default]) {
+                    link.latency_max = link.latency_max.max(link.latency) + first.max(second);
+                    link.latency += first.min(second);
+                }
+            }
+            Delay::Timers => {
+                for client in &mut scenario.clients {
+                    client.starts += some_lag();
+                    for step in &mut client.steps {
+                        if let ClientStep::Work(length) = step {
+                            *length += some_lag();
+                        }
+                    }
+                }
+                // A fault without a delay is tied to its event.
+                let timed = scenario.faults.iter_mut().filter(|fault| fault.at.delay > Span::ZERO);
+                timed.for_each(|fault| fault.at.delay += some_lag());
+            }
+            Delay::Stall => {
+                let moments = Vec::from_iter(simulated.activity().map(|event| event.at).chain([Time::START]));
+                let start = moments[pick(moments.len())] + Span(1);
+                for (client, settings) in (0..).map(ClientId).zip(&mut scenario.clients) {
+                    if settings.starts >= start {
+                        settings.starts = settings.starts.max(start + lag);
+                        continue;
+                    }
+                    let at = FaultTime { trigger: Trigger::Start, occurrence: 1, delay: start.since(Time::START) };
+                    scenario
+                        .faults
+                        .push(Fault { kind: FaultKind::Pause { client, worker_only: false, duration: Some(lag) }, at });
+                }
+            }
+        }
+    }
+}
+
+/// Says that the driver's lag makes a run inconclusive, as a clause.
+pub fn lag_cause(lag: Span) -> Text {
+    tr!("Locklab itself lagged by up to {lag}, which can change this result", lag)
+}
+
+/// Adds half of each node's round trip to the latency between it and the clients. The nodes of a cluster share one.
+fn with_round_trips(mut plan: Plan, round_trips: &[Span]) -> Plan {
+    for (node, round_trip) in
+        (0..).map(NodeId).map(Machine::Node).zip(round_trips.iter().cycle()).take(plan.nodes.len())
+    {
+        for client in (0..).map(ClientId).map(Machine::Client).take(plan.clients.len()) {
+            let (link, one_way) = (plan.link(client, node), Span(round_trip.0 / 2));
+            let link =
+                LinkSettings { latency: link.latency + one_way, latency_max: link.latency_max + one_way, ..link };
+            plan.network.links.insert(0, (client, node, link));
+        }
+    }
+    plan
+}
+
+fn headline(history: &History) -> Text {
+    check(history).headline(history).text()
+}
+
+fn join(sentences: impl IntoIterator<Item = Text>) -> Text {
+    sentences.into_iter().reduce(|left, right| tr!("{left} {right}", left, right)).unwrap_or_default()
+}
