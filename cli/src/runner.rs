@@ -1,6 +1,7 @@
 //! Executes a run in the simulator or against real servers.
 
 use locklab_core::api::{LoadedScenario, RunResult};
+use locklab_core::i18n::Text;
 use locklab_core::locks::LockSpec;
 use locklab_core::replay::ChoiceSpec;
 use locklab_core::time::Span;
@@ -30,10 +31,17 @@ impl RunMode {
     }
 
     /// Executes and checks one run. Returns [`CliError::Server`] if a server cannot be reached or started.
-    pub fn run(&self, loaded: &LoadedScenario, lock: &LockSpec, choices: ChoiceSpec) -> Result<RunResult, CliError> {
+    /// `announce` gets a line for the user before the first write to the user's own server.
+    pub fn run(
+        &self,
+        loaded: &LoadedScenario,
+        lock: &LockSpec,
+        choices: ChoiceSpec,
+        announce: &dyn Fn(Text),
+    ) -> Result<RunResult, CliError> {
         match self {
             RunMode::Simulated => Ok(loaded.run(lock, choices)?),
-            RunMode::Live(runner) => runner.run(loaded, lock, choices),
+            RunMode::Live(runner) => runner.run(loaded, lock, choices, announce),
         }
     }
 

@@ -51,7 +51,7 @@ pub fn replay(args: &ReplayArgs, language: Language) -> Result<Exit, CliError> {
     let mut reporter = Reporter::new(&args.output, batch, language)?;
     let choices = spec.resolve_choices(&loaded);
     let progress = LiveProgress::start(mode.expected_time(&loaded, &lock, &choices), 1, language);
-    let result = mode.run(&loaded, &lock, choices)?;
+    let result = mode.run(&loaded, &lock, choices, &|text| progress.suspend(|| note(&text, language)))?;
     drop(progress);
     if let Some(warning) = result.verify_replay(&code) {
         note(&warning.message(), language);

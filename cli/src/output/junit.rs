@@ -25,6 +25,8 @@ pub struct JunitCase {
 pub enum JunitStatus {
     Passed,
     Failed,
+    /// It could not run, or has no verdict.
+    Error,
     #[default]
     Skipped,
 }
@@ -42,6 +44,7 @@ fn test_case(JunitCase { class, name, status, message, details, output }: JunitC
     let mut status = match status {
         JunitStatus::Passed => TestCaseStatus::success(),
         JunitStatus::Failed => TestCaseStatus::non_success(NonSuccessKind::Failure),
+        JunitStatus::Error => TestCaseStatus::non_success(NonSuccessKind::Error),
         JunitStatus::Skipped => TestCaseStatus::skipped(),
     };
     status.set_message(message.in_language(language));

@@ -34,7 +34,13 @@ impl LiveRunner {
         match *self {}
     }
 
-    pub fn run(&self, _loaded: &LoadedScenario, _lock: &LockSpec, _choices: ChoiceSpec) -> Result<RunResult, CliError> {
+    pub fn run(
+        &self,
+        _loaded: &LoadedScenario,
+        _lock: &LockSpec,
+        _choices: ChoiceSpec,
+        _announce: &dyn Fn(locklab_core::i18n::Text),
+    ) -> Result<RunResult, CliError> {
         match *self {}
     }
 

@@ -22,6 +22,13 @@ pub struct Case {
     pub label: String,
 }
 
+impl Case {
+    /// Returns the scenario's name with the label.
+    pub fn name(&self) -> String {
+        format!("{} ({})", self.loaded.scenario.name, self.label)
+    }
+}
+
 /// Returns each scenario with each of its locks. Reports the errors of every scenario.
 pub fn load(selection: &Selection, args: &RunArgs) -> Result<Vec<Case>, CliError> {
     let overrides = args.scenario.overrides()?;

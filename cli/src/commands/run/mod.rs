@@ -46,16 +46,23 @@ pub fn run(args: &RunArgs, language: Language) -> Result<Exit, CliError> {
     let mut executed = selection.histories.len();
     selection.histories.into_iter().try_for_each(|history| reporter.add(RunResult::from_history(history)))?;
     let mut server_errors = ServerErrors::default();
-    let stopped = background::run_all(cases, mode, args, language, |name, result| match result {
+    let stopped = background::run_all(cases, mode, args, language, |case, result| match result {
         Ok(result) => {
             executed += usize::from(result.checked().is_some());
             reporter.add(result)
         }
-        Err(error) => server_errors.record(name, error),
+        Err(error) => {
+            if let CliError::Server { message, hint } = &error {
+                reporter.add_error(&case.loaded.scenario.name, &case.label, message, hint.as_ref());
+            }
+            server_errors.record(case.name(), error)
+        }
     })?;
     if let Some(error) = server_errors.into_error(executed) {
         if executed > 0 {
             reporter.finish()?;
+        } else {
+            reporter.finish_without_runs()?;
         }
         return Err(error);
     }

@@ -45,9 +45,9 @@ pub struct JsonRun {
     /// Why the history does not say who holds the lock.
     #[serde(skip_serializing_if = "Option::is_none")]
     untracked: Option<Text>,
-    /// A warning that a live run fell behind its schedule.
+    /// Why a live run has no verdict.
     #[serde(skip_serializing_if = "Option::is_none")]
-    late: Option<Text>,
+    inconclusive: Option<Text>,
     /// How the external servers of a live run differ from the scenario's.
     #[serde(skip_serializing_if = "Option::is_none")]
     other_deployment: Option<Text>,
@@ -81,12 +81,12 @@ impl JsonRun {
         match &result.outcome {
             RunStatus::NotApplicable { reason, .. } => JsonRun { not_applicable: Some(reason.clone()), ..base },
             RunStatus::Checked(run) => JsonRun {
-                verdict: Some(run.report.run_verdict),
+                verdict: result.verdict(),
                 accounting: Some(JsonAccounting::new(run)),
                 properties: verdicts(run),
                 coverage: Some(run.coverage()),
                 metrics: metrics(run),
-                late: run.lateness.clone(),
+                inconclusive: run.history.header.inconclusive().cloned(),
                 other_deployment: run.other_deployment.clone(),
                 long_delivery: run.long_delivery.clone(),
                 cut_off: run.cut_off_warning(),

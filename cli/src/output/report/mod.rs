@@ -11,7 +11,7 @@ pub use review_hint::ReviewHint;
 pub use tally::{Batch, Layout};
 
 use locklab_core::api::{self, CheckedRun, RunResult, RunStatus};
-use locklab_core::i18n::Language;
+use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 use locklab_core::view::document::{Document, Extent};
 use locklab_core::view::{mermaid, svg};
@@ -95,6 +95,19 @@ impl Reporter {
         Ok(())
     }
 
+    /// Adds a run that a server's error prevented. Only JUnit shows it.
+    pub fn add_error(&mut self, scenario: &str, lock: &str, message: &Text, hint: Option<&Text>) {
+        let (class, name, message) = (scenario.to_owned(), lock.to_owned(), message.clone());
+        let (status, details) = (junit::JunitStatus::Error, hint.into_iter().cloned().collect());
+        self.test_cases.push(junit::JunitCase { class, name, status, message, details, output: None });
+    }
+
+    /// Writes only the JUnit reports, for a batch in which no run was executed.
+    pub fn finish_without_runs(&self) -> Result<(), CliError> {
+        let mut reports = self.destinations.iter().filter(|destination| destination.format == Format::Junit);
+        reports.try_for_each(|destination| destination.write(&self.render(destination)?))
+    }
+
     /// Returns the run that the text shows in detail.
     pub fn main_run(&self) -> Option<&RunResult> {
         self.text.main.as_ref()
@@ -105,7 +118,7 @@ impl Reporter {
         let exit = self.counts.exit(self.batch.runs);
         // CI systems show a JUnit report without failures as green. Add a failed case if runs are missing, or if all
         // were skipped, which is when `exit` is an error.
-        let not_run = (self.counts.total() < self.batch.runs).then(|| tr!("some runs could not be executed"));
+        let not_run = (self.test_cases.len() < self.batch.runs).then(|| tr!("some runs could not be executed"));
         if let Some(message) = not_run.or_else(|| exit.is_err().then(nothing_tested)) {
             let (class, name, status) = ("locklab".into(), "complete".into(), junit::JunitStatus::Failed);
             self.test_cases.push(junit::JunitCase { class, name, status, message, ..junit::JunitCase::default() });
@@ -125,7 +138,7 @@ impl Reporter {
             }
             Format::Svg => {
                 let run = require_checked(main()?)?;
-                let headline = Some(run.report.headline(&run.history).text());
+                let headline = Some(main()?.headline().0);
                 let mut scene = run.scene();
                 scene.lock = main()?.lock_label();
                 svg::svg(&scene, &svg::Options { language, headline, ..svg::Options::default() })

@@ -42,11 +42,13 @@ pub struct Batch {
     pub lock_width: usize,
 }
 
-/// The results of a batch so far. Each run is passed, failed or not applicable; the other counts overlap with these.
+/// The results of a batch so far. Each run is passed, failed, disturbed or not applicable; other counts overlap.
 #[derive(Default)]
 pub struct Counts {
     passed: usize,
     failed: usize,
+    /// The live runs whose result Locklab itself may have caused.
+    disturbed: usize,
     not_applicable: usize,
     /// The runs that contradict their scenario's `[expect]` table.
     unexpected: usize,
@@ -68,6 +70,11 @@ pub struct Counts {
 impl Counts {
     /// Counts a run.
     pub fn add(&mut self, result: &RunResult) {
+        if result.checked().is_some_and(|run| run.is_inconclusive()) {
+            self.disturbed += 1;
+            self.checked += 1;
+            return;
+        }
         match result.passed() {
             Some(true) => self.passed += 1,
             Some(false) => self.failed += 1,
@@ -94,10 +101,10 @@ impl Counts {
 
     /// Returns success if some run passed and none failed or is missing, and an error if all were skipped.
     pub fn exit(&self, planned: usize) -> Result<Exit, CliError> {
-        if self.passed + self.failed == 0 {
+        if self.passed + self.failed + self.disturbed == 0 {
             return Err(CliError::input(nothing_tested()).hint(tr!("the report gives the reason for each run")));
         }
-        if self.total() < planned {
+        if self.total() < planned || self.disturbed > 0 {
             return Ok(Exit::after_stop(self.failed > 0));
         }
         Ok(Exit::success_if(self.failed == 0))
@@ -109,7 +116,7 @@ impl Counts {
             return;
         } else if self.unexpected > 0 {
             tr!("1, because a result differs from the scenario's `[expect]`.")
-        } else if self.failed == 0 && self.expected_failures > 0 {
+        } else if self.failed + self.disturbed == 0 && self.expected_failures > 0 {
             tr!("0, because the scenario's `[expect]` predicts what went wrong.")
         } else {
             return;
@@ -118,7 +125,7 @@ impl Counts {
     }
 
     pub(super) fn total(&self) -> usize {
-        self.passed + self.failed + self.not_applicable
+        self.passed + self.failed + self.disturbed + self.not_applicable
     }
 
     /// Returns whether a run is missing, or one of several contradicts its expectation.
@@ -153,7 +160,7 @@ impl Counts {
         };
         let mut caveats = Vec::new();
         push_nonzero(&mut caveats, self.other_violations, tr!("with violations but no corruption"));
-        push_nonzero(&mut caveats, self.inconclusive, tr!("inconclusive"));
+        push_nonzero(&mut caveats, self.inconclusive + self.disturbed, tr!("inconclusive"));
         push_nonzero(&mut caveats, self.not_applicable, tr!("not applicable"));
         push_nonzero(&mut caveats, planned - self.total(), tr!("not run"));
         let tone = if self.corrupted > 0 {

@@ -2,8 +2,12 @@
 
 use std::env;
 
+use locklab_core::api::LoadedScenario;
+use locklab_core::locks::LockSpec;
+use locklab_core::replay::Override;
+use locklab_core::scenario::{StatedKeys, Topology};
 use locklab_core::tr;
-use locklab_live_driver::{ExternalRedis, RedisOptions, TlsOptions};
+use locklab_live_driver::{External, ExternalRedis, LiveOptions, RedisOptions, TlsOptions};
 
 use crate::error::CliError;
 use crate::input::external::ExternalArgs;
@@ -26,4 +30,19 @@ pub fn external_redis(args: &ExternalArgs) -> Result<Option<ExternalRedis>, CliE
             .hint(tr!("use rediss:// instead of redis://")));
     }
     Ok(redis)
+}
+
+/// Gives a quorum lock one node for each of several addresses, unless the file states a number, or needs more.
+pub fn with_given_nodes(options: &LiveOptions, loaded: &LoadedScenario, lock: &LockSpec) -> LoadedScenario {
+    let given = options.external.as_ref().map_or(0, External::address_count);
+    let Topology::Independent { nodes: nodes @ 2.. } = loaded.scenario.topology_for(lock) else {
+        return loaded.clone();
+    };
+    if given < 2 || given == usize::from(nodes) || StatedKeys::new(&loaded.text()).contains("servers", "nodes") {
+        return loaded.clone();
+    }
+    let settings = [("servers.redis", "independent".to_owned()), ("servers.nodes", given.to_string())];
+    let overrides =
+        loaded.overrides.iter().cloned().chain(settings.map(|(key, value)| Override { key: key.into(), value }));
+    LoadedScenario::new(&loaded.source, overrides.collect(), &[&*lock.name]).unwrap_or_else(|_| loaded.clone())
 }

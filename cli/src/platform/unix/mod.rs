@@ -23,7 +23,7 @@ use locklab_live_driver::{
     Adapter, Clock, External, KeyPrefix, LiveError, LiveErrorKind, LiveOptions, LiveRequest, LiveRun,
 };
 
-use self::external::external_redis;
+use self::external::{external_redis, with_given_nodes};
 use crate::error::CliError;
 use crate::input::options::{ClockKind, LiveArgs};
 
@@ -69,6 +69,7 @@ impl LiveRunner {
     pub fn expected_time(&self, loaded: &LoadedScenario, lock: &LockSpec, choices: &ChoiceSpec) -> Option<Span> {
         match self {
             LiveRunner::Lock(options) => {
+                let loaded = &with_given_nodes(options, loaded, lock);
                 let prepared = PreparedRun::new(loaded, lock, choices.clone()).ok()?;
                 Some(with_request(loaded, lock, &prepared, |request| {
                     locklab_live_driver::expected_time(request, options, &choices.choices())
@@ -84,9 +85,17 @@ impl LiveRunner {
     }
 
     /// Executes and checks one run.
-    pub fn run(&self, loaded: &LoadedScenario, lock: &LockSpec, choices: ChoiceSpec) -> Result<RunResult, CliError> {
+    pub fn run(
+        &self,
+        loaded: &LoadedScenario,
+        lock: &LockSpec,
+        choices: ChoiceSpec,
+        announce: &dyn Fn(Text),
+    ) -> Result<RunResult, CliError> {
         match self {
-            LiveRunner::Lock(options) => run_lock(options, loaded, lock, choices),
+            LiveRunner::Lock(options) => {
+                run_lock(options, &with_given_nodes(options, loaded, lock), lock, choices, announce)
+            }
             LiveRunner::Program { adapter, nodes, scale } => {
                 let mut scenario = loaded.scenario.clone();
                 if let Some(nodes) = *nodes {
@@ -147,6 +156,7 @@ fn run_lock(
     loaded: &LoadedScenario,
     lock: &LockSpec,
     choices: ChoiceSpec,
+    announce: &dyn Fn(Text),
 ) -> Result<RunResult, CliError> {
     let prepared = match PreparedRun::new(loaded, lock, choices.clone()) {
         Ok(prepared) => prepared,
@@ -156,9 +166,10 @@ fn run_lock(
         Clock::Virtual => Reproducibility::Deterministic,
         Clock::Wall { .. } => Reproducibility::WallClock,
     };
-    let run =
-        with_request(loaded, lock, &prepared, |request| locklab_live_driver::run(request, options, choices.choices()))
-            .map_err(|error| refusal::suggest_live(error, loaded, lock, &choices));
+    let run = with_request(loaded, lock, &prepared, |request| {
+        locklab_live_driver::run(request, options, choices.choices(), announce)
+    })
+    .map_err(|error| refusal::suggest_live(error, loaded, lock, &choices));
     into_result(run, |history| match history {
         Ok(history) => prepared.finish(history, timing),
         Err(reason) => prepared.skip(reason),
@@ -176,20 +187,23 @@ fn with_request<T>(
     let mut scenario = prepared.scenario().clone();
     scenario.expectations.clone_from(&loaded.scenario.expectations);
     let reorders_events = prepared.plan().reorders_events;
-    action(LiveRequest { source: &loaded.text(), scenario: &scenario, lock, reorders_events })
+    action(LiveRequest {
+        source: &loaded.text(),
+        scenario: &scenario,
+        lock,
+        expectation: loaded.expectation(lock),
+        reorders_events,
+    })
 }
 
 /// Builds a result with `check`, which gets the history or the reason why the run is not applicable. The result also
-/// gets the live driver's warnings: that the run fell behind schedule, or that its servers differ from the scenario's.
+/// gets the live driver's warning if its servers differ from the scenario's.
 fn into_result(
     run: Result<LiveRun, LiveError>,
     check: impl FnOnce(Result<History, Text>) -> RunResult,
 ) -> Result<RunResult, CliError> {
     match run {
-        Ok(run) => {
-            let lateness = run.lateness.map(|lateness| lateness.message());
-            Ok(check(Ok(run.history)).with_live_warnings(lateness, run.other_deployment))
-        }
+        Ok(run) => Ok(check(Ok(run.history)).with_other_deployment(run.other_deployment)),
         Err(error) if error.kind == LiveErrorKind::NotApplicable => Ok(check(Err(error.message))),
         Err(error) => Err(error.into()),
     }
