@@ -33,9 +33,9 @@ fn server_that_refuses_commands_gives_no_verdict() {
         ("CONFIG SET maxmemory 1", "OOM", "maxmemory"),
         ("CONFIG SET min-replicas-to-write 1", "NOREPLICAS", "replicas"),
         ("REPLICAOF 127.0.0.1 1", "read-only replica of 127.0.0.1:1", "address of the master"),
-        ("ACL SETUSER default -scan", "NOPERM", "~locklab:*"),
+        ("ACL SETUSER default -multi", "NOPERM", "+multi"),
         // Only the scripts during the run use `GET`.
-        ("ACL SETUSER default -get", "script", "~locklab:*"),
+        ("ACL SETUSER default -get", "NOPERM", "+get"),
     ] {
         let server = TestRedis::start();
         call::<()>(server.port(), setup);

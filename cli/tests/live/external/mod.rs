@@ -1,8 +1,11 @@
 //! Tests of runs on external servers, and their helpers.
 
+mod delay_proxy;
 mod doctor;
 mod failures;
+mod first_try;
 mod key_prefix;
+mod network;
 mod reports;
 mod safeguards;
 mod tls;

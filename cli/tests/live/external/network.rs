@@ -1,0 +1,194 @@
+//! A Redis that is a network away: clients do not wait for each other, and only Locklab's lag makes a run inconclusive.
+
+use std::hash::{BuildHasher, RandomState};
+use std::io::Write;
+use std::process::Stdio;
+use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
+use std::sync::{Arc, OnceLock};
+use std::thread;
+use std::time::Duration;
+
+use locklab_core::history::{EventKind, History};
+use locklab_core::wire::Command;
+use locklab_live_driver::testing::TestRedis;
+use rustix::process::{Pid, Signal, kill_process};
+
+use super::{call, delay_proxy, keys, wait_until};
+use crate::support::{Output, command, locklab, locklab_with};
+
+const ROUND_TRIP: Duration = Duration::from_millis(30);
+
+/// Two buyers and a correct lock, whose lease no stall of a test machine outlasts.
+pub const BUYERS: &str = "title = 'Buyers'
+[lock]
+kind = 'token-lua'
+ttl = '60s'
+[resource]
+kind = 'stock'
+initial = 100
+stored_in = 'redis'
+[[client]]
+name = 'w'
+count = 2
+work = '500ms'
+";
+
+/// Runs a scenario on the server at `url`, and checks the exit code.
+pub fn run(scenario: &str, url: &str, options: &[&str], code: i32) -> Output {
+    let output = locklab_with(&[&["run", "-", "--redis", url], options].concat(), &[], scenario.as_bytes());
+    assert_eq!(output.code, Some(code), "{}{}", output.stdout, output.stderr);
+    output
+}
+
+pub fn assert_says(output: &Output, phrases: &[&str]) {
+    for phrase in phrases {
+        assert!(output.unwrapped().contains(phrase), "{phrase}: {}", output.stdout);
+    }
+}
+
+fn is_acquire(command: &Command) -> bool {
+    command.args().contains(&"NX".into())
+}
+
+/// Returns a proxy that holds the replies to the first `held` acquires back, until `total` have been sent.
+fn holding_proxy(server: &TestRedis, acquires: &Arc<AtomicUsize>, held: usize, total: usize) -> String {
+    let acquires = acquires.clone();
+    delay_proxy::start(server.port(), ROUND_TRIP, move |command, hold| {
+        if is_acquire(command) && acquires.fetch_add(1, SeqCst) < held {
+            let acquires = acquires.clone();
+            *hold = Some(Arc::new(move || wait_until("the others go on", || acquires.load(SeqCst) >= total)));
+        }
+    })
+}
+
+#[test]
+fn a_client_goes_on_while_the_reply_to_another_is_held_back() {
+    let server = TestRedis::start();
+    // The rival can try three times only if it gets two replies, whichever client the server saw first.
+    let scenario = BUYERS.replace("work = '500ms'", "work = '10ms'\nruns = 3");
+    let output = run(&scenario, &holding_proxy(&server, &Arc::default(), 1, 4), &["--format", "history"], 0);
+    let events = History::from_jsonl(&output.stdout).unwrap().events;
+    assert!(!events.iter().any(|event| matches!(event.kind, EventKind::Executed { reply: None, .. })));
+}
+
+#[test]
+fn three_addresses_make_a_redlock_whose_requests_are_in_flight_together() {
+    let (servers, acquires) = ([(); 3].map(|()| TestRedis::start()), Arc::default());
+    let [first, second, third] = servers.each_ref().map(|server| holding_proxy(server, &acquires, 3, 3));
+    let scenario = BUYERS.replace("'token-lua'", "'redlock'\ntimeout = '20s'").replace("count = 2", "");
+    let output = run(&scenario, &first, &["--redis", &second, "--redis", &third], 0);
+    assert_says(&output, &["3 independent nodes", "The simulation agrees"]);
+    let stated = format!("{scenario}[servers]\nredis = 'independent'\nnodes = 5");
+    assert_says(&run(&stated, &first, &["--redis", &second, "--redis", &third], 2), &["needs 5 Redis servers"]);
+}
+
+#[test]
+fn the_history_has_the_order_in_which_the_server_ran_the_commands() {
+    let server = TestRedis::start();
+    let jitter = || thread::sleep(Duration::from_millis(RandomState::new().hash_one(0) % 15));
+    let url = delay_proxy::start(server.port(), Duration::ZERO, move |command, hold| {
+        if is_acquire(command) {
+            jitter();
+            *hold = Some(Arc::new(jitter));
+        }
+    });
+    let mut monitor = server.connect();
+    monitor.send(&Command::new(["MONITOR"])).unwrap();
+    let scenario = BUYERS.replace("count = 2", "count = 8").replace("500ms", "20ms");
+    let output = run(&scenario, &url, &["--format", "history"], 0);
+    call::<()>(server.port(), "ECHO end-of-test");
+
+    let lines = std::iter::from_fn(|| monitor.receive(Duration::from_secs(30)).unwrap()?.text());
+    let lines = Vec::from_iter(lines.take_while(|line| !line.contains("end-of-test")));
+    let acquires = lines.iter().filter(|line| line.contains("\"NX\""));
+    let served = Vec::from_iter(acquires.map(|line| line.split('"').nth(5).unwrap()));
+    let events = History::from_jsonl(&output.stdout).unwrap().events;
+    let recorded = Vec::from_iter(events.iter().filter_map(|event| match &event.kind {
+        EventKind::Executed { command, .. } if is_acquire(command) => command.arg(2),
+        _ => None,
+    }));
+    assert!(served.len() >= 8 && recorded == served, "{recorded:?}\n{served:?}");
+
+    let prefix = output.stderr.split(' ').find_map(|word| word.strip_suffix("*,")).expect(&output.stderr);
+    assert!(output.stdout.contains(prefix) && lines.iter().any(|line| line.contains(&format!("{prefix}stock"))));
+    assert!(!lines.iter().any(|line| line.contains("\"SCAN\"")) && keys(&[server.port()]).is_empty());
+}
+
+#[test]
+fn a_server_that_ignores_nx_fails_the_run() {
+    let server = TestRedis::start();
+    let url = delay_proxy::start(server.port(), ROUND_TRIP, |command, _| {
+        *command = Command::new(command.args().iter().filter(|word| word.as_slice() != b"NX"));
+    });
+    let output = run(BUYERS, &url, &[], 1);
+    assert!(output.stdout.starts_with("Data corrupted"), "{}", output.stdout);
+    assert_says(&output, &[" UTC, with a round trip of", "The simulation disagrees", "The runs part where w-"]);
+}
+
+#[test]
+fn a_stall_of_locklab_that_outlasts_the_lease_is_inconclusive() {
+    let (server, dir, driver) = (TestRedis::start(), tempfile::tempdir().unwrap(), Arc::new(OnceLock::new()));
+    let (target, acquires) = (driver.clone(), AtomicUsize::new(0));
+    let url = delay_proxy::start(server.port(), ROUND_TRIP, move |command, _| {
+        if is_acquire(command) && acquires.fetch_add(1, SeqCst) == 0 {
+            let driver = *target.wait();
+            kill_process(driver, Signal::STOP).unwrap();
+            thread::spawn(move || {
+                thread::sleep(Duration::from_millis(1_500));
+                kill_process(driver, Signal::CONT)
+            });
+        }
+    });
+    let [history, junit] = ["run.jsonl", "junit.xml"].map(|name| format!("{}/{name}", dir.path().display()));
+    let mut run = command(&["run", "-", "--redis", &url, "-o", &history, "-o", &junit]);
+    let mut run = run.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+    driver.set(Pid::from_child(&run)).unwrap();
+    run.stdin.take().unwrap().write_all(BUYERS.replace("60s", "1s").as_bytes()).unwrap();
+    assert_eq!(run.wait().unwrap().code(), Some(3));
+    assert!(std::fs::read_to_string(junit).unwrap().contains("<error message=\"Inconclusive"));
+    let saved = locklab(&["run", &history]);
+    assert!(
+        saved.code == Some(3) && saved.stdout.starts_with("Inconclusive: Locklab itself lagged"),
+        "{}",
+        saved.stdout
+    );
+}
+
+#[test]
+fn a_run_that_takes_far_too_long_ends_and_says_why() {
+    let server = TestRedis::start();
+    // The holder stores another token than its own, so it cannot release the lock.
+    let url = delay_proxy::start(server.port(), ROUND_TRIP, |command, _| {
+        if is_acquire(command) {
+            *command = Command::new(["SET", command.arg(1).unwrap(), "other", "NX", "PX", "60000"]);
+        }
+    });
+    let output = run(&BUYERS.replace("500ms", "10ms"), &url, &[], 3);
+    assert_says(&output, &["Inconclusive: the run took far longer", "Locklab stopped the run after"]);
+}
+
+#[test]
+fn a_lock_with_its_own_transaction_and_a_blocking_pop_is_observed() {
+    let server = TestRedis::start();
+    let definition = "'mine'\ndefinition = '''
+acquire:
+    SET {key} {token} NX PX {ttl_ms} -> OK: done, nil: next
+    BLPOP {key}:signal 30 -> *: retry
+release:
+    WATCH {key}
+    GET {key} -> {token}: next, *: lost
+    MULTI
+    DEL {key}
+    LPUSH {key}:signal 1
+    EXEC
+'''";
+    let url = delay_proxy::start(server.port(), ROUND_TRIP, |_, _| {});
+    assert_says(
+        &run(&BUYERS.replace("'token-lua'", definition), &url, &[], 0),
+        &["No violations", "simulation agrees"],
+    );
+    // Nothing wakes the waiter of a crashed holder, so the run ends as its simulation does.
+    let stuck = BUYERS.replace("'token-lua'", &definition.replace("signal 30", "signal 0").replace(" PX {ttl_ms}", ""));
+    let rival = "[[client]]\nname = 'B'\nstarts = '1s'\nwork = '1s'\n[[fault]]\ncrash = 'w'\nat = 'w.read'";
+    assert_says(&run(&(stuck.replace("count = 2", "") + rival), &url, &[], 1), &["simulation agrees"]);
+}
