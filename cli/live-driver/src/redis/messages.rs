@@ -98,13 +98,13 @@ pub fn duplicate_server(first: &str, second: impl Display) -> LiveError {
 
 /// Reports the ACL `rules` that a user lacks.
 pub fn missing_permissions(server: impl Display, user: &str, rules: &BTreeSet<String>) -> LiveError {
-    let lacks_pattern = rules.iter().any(|rule| !rule.starts_with('+'));
+    let lacks_pattern = rules.iter().any(|rule| rule.starts_with('~'));
     let (user, rules) = (shell_word(user), Vec::from_iter(rules.iter().map(String::as_str)).join(" "));
-    let mut hint = tr!("an administrator can add them with `ACL SETUSER {user} {rules}`", user, rules);
+    let mut hint = tr!("an administrator can add them inside redis-cli with `ACL SETUSER {user} {rules}`", user, rules);
     if lacks_pattern {
         hint = tr!("{hint}; if this user has `~team:* &team:*` instead, run with `--key-prefix team:`", hint);
     }
-    let cause = tr!("the user {user} lacks the ACL rules `{rules}` (NOPERM); nothing was written", user, rules);
+    let cause = tr!("the user {user} needs the ACL rules `{rules}` (NOPERM); nothing was written", user, rules);
     LiveError::unusable(server, cause, hint)
 }
 

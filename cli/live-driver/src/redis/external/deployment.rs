@@ -182,6 +182,8 @@ fn ping_with_proxy_client(endpoint: &RedisEndpoint) -> Result<(), LiveError> {
     let reply = endpoint.connect_raw()?.call(&Command::new(["PING"]), endpoint.server.timeout());
     match reply.map_err(LiveError::connection(endpoint))? {
         Reply::Status(status) if status == "PONG" => Ok(()),
+        // A run names this permission together with any others that it lacks.
+        reply if reply.error_code() == Some("NOPERM") => Ok(()),
         Reply::Error(reply) => Err(messages::refused(endpoint, &reply)),
         other => {
             let problem = tr!("unexpected reply to PING");

@@ -12,6 +12,9 @@ use crate::error::LiveError;
 use crate::redis::endpoint::RedisEndpoint;
 use crate::redis::messages::{self, is_deployment_error};
 
+/// The commands that check the others.
+const TRANSACTION: [&str; 4] = ["MULTI", "DISCARD", "MULTI", "EXEC"];
+
 /// Fails if the server would refuse one of the commands with these `names`. `probe` is a key with the run's prefix.
 pub fn check(
     server: &RedisEndpoint,
@@ -19,30 +22,36 @@ pub fn check(
     probe: &Bytes,
     prefix: &KeyPrefix,
 ) -> Result<(), LiveError> {
-    let control = ["MULTI", "DISCARD", "MULTI", "EXEC"];
-    let (mut rules, mut errors) = (BTreeSet::new(), Vec::new());
     let mut connection = server.connect_raw()?;
-    let queued = names.iter().map(String::as_str).filter(|name| !control.contains(name));
-    // The transaction itself is tried first, because without it the other commands would run.
-    for names in [control.to_vec(), ["MULTI"].into_iter().chain(queued).chain(["DISCARD"]).collect()] {
+    let mut refusals_of = |names: Vec<&str>| {
         let commands = Vec::from_iter(names.iter().map(|name| example(name, probe)));
         let replies = connection.call_all(&commands, server.server.timeout()).map_err(LiveError::connection(server))?;
-        for (name, reply) in names.iter().zip(replies) {
-            let Reply::Error(error) = reply else { continue };
-            if error.contains("NOPERM") {
-                rules.insert(missing_rule(name, &error, prefix));
-            } else if control.contains(name) || is_deployment_error(&error) {
-                errors.push(error);
+        let refusals = names.into_iter().zip(replies).filter_map(|(name, reply)| match reply {
+            Reply::Error(error) if TRANSACTION.contains(&name) || is_deployment_error(&error) => {
+                Some((name.to_owned(), error))
             }
-        }
-        if !rules.is_empty() {
-            return Err(messages::missing_permissions(server, server.user.as_deref().unwrap_or("default"), &rules));
-        }
-        if let Some(error) = errors.first() {
-            return Err(messages::refused(server, error));
-        }
+            _ => None,
+        });
+        Ok::<_, LiveError>(Vec::from_iter(refusals))
+    };
+    // Locklab uses `PEXPIRETIME` only if the server has it.
+    let mut refusals = refusals_of(["PEXPIRETIME"].into_iter().chain(TRANSACTION).collect())?;
+    let can_queue = refusals.iter().all(|(name, _)| !TRANSACTION.contains(&name.as_str()));
+    if can_queue {
+        let queued = names.iter().map(String::as_str).filter(|name| !TRANSACTION.contains(name));
+        refusals.extend(refusals_of(["MULTI"].into_iter().chain(queued).chain(["DISCARD"]).collect())?);
     }
-    Ok(())
+    let denials = refusals.iter().filter(|(_, error)| error.contains("NOPERM"));
+    let mut rules = BTreeSet::from_iter(denials.map(|(name, error)| missing_rule(name, error, prefix)));
+    if rules.is_empty() {
+        return refusals.first().map_or(Ok(()), |(_, error)| Err(messages::refused(server, error)));
+    }
+    // What could not be checked is asked for too, so that one request to the administrator is enough.
+    rules.extend(names.iter().filter(|_| !can_queue).map(|name| format!("+{}", name.to_lowercase())));
+    if rules.contains("+subscribe") || rules.contains("+publish") {
+        rules.insert(format!("&{}", prefix.pattern()));
+    }
+    Err(messages::missing_permissions(server, server.user.as_deref().unwrap_or("default"), &rules))
 }
 
 /// Returns a command with the fewest arguments that it needs, each of which is `probe`.
