@@ -73,7 +73,7 @@ impl RunKeys {
         })
     }
 
-    /// Deletes the keys on one master, in two round trips. Returns `false` if the server refuses.
+    /// Deletes the keys on one master, in three round trips. Returns `false` if the server refuses.
     fn remove_from(&self, master: &RedisEndpoint, names: &[KeyName]) -> Result<bool, LiveError> {
         let mut connection = master.connect_raw()?;
         // One key per command, because a cluster rejects keys from different slots.
@@ -81,13 +81,16 @@ impl RunKeys {
             let commands = Vec::from_iter(keys.iter().map(|key| Command::new([verb.as_bytes(), key])));
             connection.call_all(&commands, master.server.timeout()).map_err(LiveError::connection(master))
         };
-        let (mut keys, mut sets) = (Vec::new(), Vec::new());
+        let (mut journals, mut keys, mut sets) = (Vec::new(), Vec::new(), Vec::new());
         for name in names {
             match name {
-                KeyName::Declared(key) | KeyName::Journal(key) => keys.push(key.as_slice()),
+                KeyName::Journal(key) => journals.push(key.as_slice()),
+                KeyName::Declared(key) => keys.push(key.as_slice()),
                 KeyName::SetOfKeys(key) => sets.push(key.as_slice()),
             }
         }
+        // Without its journal, a request that is still in flight deletes its own keys.
+        let ended = call_each("DEL", &journals)?;
         let members = call_each("SMEMBERS", &sets)?;
         keys.extend(members.iter().flat_map(items).filter_map(|member| match member {
             Reply::Bulk(key) if key.starts_with(self.prefix.as_bytes()) => Some(key.as_slice()),
@@ -95,6 +98,10 @@ impl RunKeys {
         }));
         let deletions = call_each("DEL", &[keys, sets].concat())?;
         // A key that has `MOVED` is deleted on its own master.
-        Ok(members.iter().chain(&deletions).all(|reply| matches!(reply.error_code(), None | Some("MOVED"))))
+        Ok(ended
+            .iter()
+            .chain(&members)
+            .chain(&deletions)
+            .all(|reply| matches!(reply.error_code(), None | Some("MOVED"))))
     }
 }

@@ -15,8 +15,10 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use locklab_core::time::Span;
 use locklab_core::wire::{Bytes, ClientId, Command, Reply, hash_slot, script_digest};
 
+use super::cleanup::KeyName;
 use super::namespace::Namespace;
 use crate::redis::connection::items;
 use crate::redis::observer::KeyStates;
@@ -25,9 +27,9 @@ pub const OBSERVE_SCRIPT: &str = concat!(include_str!("../read_key.lua"), includ
 
 static DIGEST: LazyLock<String> = LazyLock::new(|| script_digest(OBSERVE_SCRIPT.as_bytes()));
 
-/// Redis judges expiries by the time at which a transaction began, but `TIME` can be later by up to this many
-/// microseconds, if the server had to wait for a processor.
-const MAX_TRANSACTION_MICROS: i64 = 100_000;
+/// Redis judges expiries by the time at which a transaction began, but `TIME` can be later by up to this much,
+/// if the server had to wait for a processor.
+pub const MAX_TRANSACTION: Span = Span::from_millis(100);
 
 /// Identifies a command that the driver has sent.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -37,9 +39,11 @@ pub struct CallId(pub i64);
 #[derive(Debug)]
 pub struct Journal {
     /// The key of the list.
-    pub key: Bytes,
+    key: Bytes,
     /// The key of the set in which the sandbox notes the keys that scripts use without declaring them.
     pub undeclared: Bytes,
+    /// The key of the set to which the next reading moves them, for the cleanup.
+    used: Bytes,
     /// How far the server's clock is behind that of the deployment's first master, in milliseconds.
     clock_lag: i64,
     /// The entries that have arrived and have not been taken, by number.
@@ -63,17 +67,26 @@ pub struct Entry {
 impl Journal {
     pub fn new(namespace: &Namespace, slot: u16, clock_lag: i64) -> Journal {
         let tag = (0_u32..).find(|tag| hash_slot(tag.to_string().as_bytes()) == slot).expect("each slot has a tag");
-        let [key, undeclared] =
-            ["journal", "undeclared"].map(|name| namespace.qualify(format!("#{name}{{{tag}}}").as_bytes()));
-        Journal { key, undeclared, clock_lag, waiting: BTreeMap::new(), taken: 0 }
+        let [key, undeclared, used] =
+            ["journal", "undeclared", "used"].map(|name| namespace.qualify(format!("#{name}{{{tag}}}").as_bytes()));
+        Journal { key, undeclared, used, clock_lag, waiting: BTreeMap::new(), taken: 0 }
+    }
+
+    /// Returns the journal's own keys.
+    pub fn names(&self) -> [KeyName; 3] {
+        [
+            KeyName::Journal(self.key.clone()),
+            KeyName::SetOfKeys(self.undeclared.clone()),
+            KeyName::SetOfKeys(self.used.clone()),
+        ]
     }
 
     /// Returns the command that adds an entry for `keys`, which have the run's prefix.
     pub fn observe(&self, keys: &[Bytes], call: Option<CallId>, by: Option<ClientId>) -> Command {
-        let head = ["EVALSHA", &DIGEST, &(keys.len() + 2).to_string()].map(Bytes::from);
+        let head = ["EVALSHA", &DIGEST, &(keys.len() + 3).to_string()].map(Bytes::from);
         let numbers = [Some(self.taken), call.map(|call| call.0), by.map(|client| client.0.into())];
         let arguments = numbers.map(|number| Bytes::from(number.map_or("-".to_owned(), |number| number.to_string())));
-        head.iter().chain([&self.key, &self.undeclared]).chain(keys).chain(&arguments).cloned().collect()
+        head.iter().chain([&self.key, &self.undeclared, &self.used]).chain(keys).chain(&arguments).cloned().collect()
     }
 
     /// Adds the entries in a reply to [`Journal::observe`]. Returns `None` if it is no such reply.
@@ -91,7 +104,8 @@ impl Journal {
             let mut time = time.saturating_add(self.clock_lag.saturating_mul(1_000));
             // A key that is still there shows that the transaction began before its expiry.
             let last_moment = keys.first_expiry().map(|millis| millis.saturating_mul(1_000).saturating_add(999));
-            if let Some(last) = last_moment.filter(|last| time.saturating_sub(*last) < MAX_TRANSACTION_MICROS) {
+            if let Some(last) = last_moment.filter(|last| time.saturating_sub(*last) < MAX_TRANSACTION.0.cast_signed())
+            {
                 time = time.min(last);
             }
             self.waiting.insert(*number, Entry { time, call: call.integer().map(CallId), by, keys });

@@ -85,6 +85,13 @@ impl Traffic {
         Traffic { keyspace, pool, journals, calls, notices, last_call, sessions, last_slots, registered }
     }
 
+    /// Creates the journals on the server.
+    pub fn begin(&mut self, register: Register) -> Result<(), LiveError> {
+        self.registered.extend(self.journals.values().flat_map(Journal::names));
+        self.registered.iter().cloned().try_for_each(register)?;
+        self.probe(/* reads_keys */ false)
+    }
+
     /// Sends a command with the readings that observe it.
     pub fn send(&mut self, owner: Owner, command: &Arc<Command>, register: Register) -> Result<CallId, LiveError> {
         let by = if let Owner::Client(client, _) = owner { Some(client) } else { None };
@@ -98,8 +105,7 @@ impl Traffic {
         // A command with keys in two slots fails by itself.
         keys.retain(|key| *key != journal.undeclared && self.keyspace.slot_of(key) == slot);
 
-        let own = [KeyName::Journal(journal.key.clone()), KeyName::SetOfKeys(journal.undeclared.clone())];
-        let names = keys.iter().cloned().map(KeyName::Declared).chain(own);
+        let names = keys.iter().cloned().map(KeyName::Declared).chain(journal.names());
         names.filter(|name| self.registered.insert(name.clone())).try_for_each(register)?;
 
         self.last_call.0 += 1;
@@ -122,10 +128,9 @@ impl Traffic {
         Ok(id)
     }
 
-    /// Asks each journal that is in use for a new entry: with all keys of its slot, or only for its time.
+    /// Asks each journal for a new entry: with all keys of its slot, or only for its time.
     pub fn probe(&mut self, reads_keys: bool) -> Result<(), LiveError> {
-        let is_used = |journal: &Journal| self.registered.contains(&KeyName::Journal(journal.key.clone()));
-        let probes = self.journals.iter().filter(|(_, journal)| is_used(journal)).map(|(slot, journal)| {
+        let probes = self.journals.iter().map(|(slot, journal)| {
             let keys = self.registered.iter().filter(|_| reads_keys).filter_map(KeyName::declared);
             let keys: Vec<Bytes> = keys.filter(|key| self.keyspace.slot_of(key) == *slot).cloned().collect();
             (*slot, journal.observe(&keys, None, None))
