@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use locklab_core::application::{WorkerInput, WorkerOutput};
 use locklab_core::simulator::{DatabaseAction, Executed, Plan};
-use locklab_core::time::{EPOCH, LocalTime, Time};
+use locklab_core::time::{EPOCH, LocalTime, Span, Time};
 use locklab_core::wire::ClientId;
 use rustix::process::Signal;
 
@@ -37,6 +37,8 @@ pub struct LiveContext {
     pub database: Option<SeparateDatabase>,
     /// How far an external Redis's clock is ahead of this machine's, in microseconds.
     pub server_clock_offset: i64,
+    /// How much later than it happens the world sees an event on an external Redis: half the longest round trip.
+    pub server_delay: Span,
     pub clock: ClockSource,
     pub supervisor: Supervisor,
 }
@@ -50,7 +52,16 @@ impl LiveContext {
         clock: ClockSource,
         supervisor: Supervisor,
     ) -> LiveContext {
-        LiveContext { plan, clients, proxies, database, server_clock_offset: 0, clock, supervisor }
+        LiveContext {
+            plan,
+            clients,
+            proxies,
+            database,
+            server_clock_offset: 0,
+            server_delay: Span::ZERO,
+            clock,
+            supervisor,
+        }
     }
 
     /// Returns the Unix time at time zero of the run by the servers' clock, in microseconds.
@@ -140,7 +151,7 @@ impl LiveContext {
 macro_rules! delegate_to_context {
     () => {
         fn epoch(&self) -> i64 {
-            self.context.epoch()
+            self.context.epoch() - self.context.server_delay.0.cast_signed()
         }
 
         fn note_due(&mut self, due: Time) {

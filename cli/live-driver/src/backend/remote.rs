@@ -38,6 +38,8 @@ pub struct RemoteBackend {
     heartbeat: Heartbeat,
     /// The result of the command that the last event announced.
     executed: Option<Executed>,
+    /// The server's time of each command that has been executed, if its journal has that.
+    pub executions: Vec<Option<Time>>,
     /// The replies that came after their commands had been recorded, apart from those that the server had blocked.
     late_replies: Vec<(Arc<Command>, NodeId, Reply)>,
     /// When the sockets were last read.
@@ -53,15 +55,29 @@ impl RemoteBackend {
     /// Opens the connections of a run.
     pub fn connect(keyspaces: Vec<Keyspace>, mut context: LiveContext) -> Result<RemoteBackend, LiveError> {
         context.server_clock_offset = keyspaces[0].clock_offset();
+        context.server_delay = Span(keyspaces.iter().map(Keyspace::round_trip).max().unwrap_or_default().0 / 2);
         let checks = keyspaces.iter().map(|keyspace| keyspace.deployment.health_checks());
         let heartbeat = Heartbeat::start(checks.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect());
         let nodes = (0..).map(NodeId).zip(keyspaces).map(|(id, keyspace)| RemoteNode::new(id, keyspace)).collect();
-        let (executed, late_replies, next_probes, final_reading) = Default::default();
+        let (executed, executions, late_replies, next_probes, final_reading) = Default::default();
         let last_read = Instant::now();
-        let mut backend =
-            RemoteBackend { nodes, heartbeat, executed, late_replies, last_read, next_probes, final_reading, context };
+        let mut backend = RemoteBackend {
+            nodes,
+            heartbeat,
+            executed,
+            executions,
+            late_replies,
+            last_read,
+            next_probes,
+            final_reading,
+            context,
+        };
+        let register = &mut |name| backend.context.supervisor.register(&CleanupItem::Key(name));
+        backend.nodes.iter_mut().try_for_each(|node| node.traffic.begin(register))?;
         let deadline = Deadline::after(EXTERNAL_TIMEOUT);
-        let is_connecting = |node: &RemoteNode| node.traffic.pool.members().any(|member| member.link.is_opening());
+        let is_connecting = |node: &RemoteNode| {
+            node.traffic.own_pending() > 0 || node.traffic.pool.members().any(|member| member.link.is_opening())
+        };
         while backend.nodes.iter().any(is_connecting) && !deadline.has_passed() {
             backend.read(POLL_INTERVAL)?;
         }
@@ -88,16 +104,16 @@ impl RemoteBackend {
             let real = self.context.clock.now(Time::START);
             let now = real.min(Time(expiry.0.saturating_sub(1)));
             if let Some(event) = self.next_event(now, expiry)? {
-                return Ok(Wakeup::Event(now, event));
+                return Ok(event);
+            }
+            if real >= expiry && self.nodes.iter().all(|node| node.has_reached(expiry, real)) {
+                return Ok(Wakeup::Expiry);
             }
             if until.is_some_and(|until| until <= now) {
                 return Ok(Wakeup::Due(now));
             }
             if until.is_none() && self.has_final_reading()? {
                 return Ok(Wakeup::Idle);
-            }
-            if self.nodes.iter().all(|node| node.has_reached(expiry, real)) && real >= expiry {
-                return Ok(Wakeup::Due(expiry));
             }
             self.probe_before(expiry, real)?;
             self.nodes.iter().try_for_each(|node| node.traffic.check_timeouts(self.last_read))?;
@@ -120,15 +136,16 @@ impl RemoteBackend {
         let arrival = self.last_read + start.elapsed().min(timeout);
         self.last_read = start + start.elapsed().min(timeout);
         for node in &mut self.nodes {
-            node.set_epoch(self.context.clock.epoch());
+            node.set_epoch(self.context.clock.epoch(), self.context.server_delay);
             node.traffic.receive(&ready, arrival)?;
         }
         Ok(())
     }
 
-    fn next_event(&mut self, now: Time, expiry: Time) -> Result<Option<ServerEvent>, LiveError> {
+    fn next_event(&mut self, now: Time, expiry: Time) -> Result<Option<Wakeup>, LiveError> {
         let report = self.nodes.iter_mut().find_map(|node| node.next_report(now, expiry).transpose()).transpose()?;
-        let Some(Report { event, executed, arrival }) = report else { return Ok(None) };
+        let Some((at, Report { event, executed, ran_at, arrival })) = report else { return Ok(None) };
+        self.executions.extend(executed.is_some().then_some(ran_at));
         self.executed = executed;
         arrival.into_iter().for_each(|arrival| self.context.clock.record_stall(arrival.elapsed()));
         if let ServerEvent::Replied(Submission { node, command, .. }, reply) = &event
@@ -136,7 +153,7 @@ impl RemoteBackend {
         {
             self.late_replies.push((command.clone(), *node, reply.clone()));
         }
-        Ok(Some(event))
+        Ok(Some(Wakeup::Event(at, event)))
     }
 
     /// Asks the journals for their time, so that the answers come just after `expiry`. Without them, a command in
@@ -144,7 +161,8 @@ impl RemoteBackend {
     fn probe_before(&mut self, expiry: Time, now: Time) -> Result<(), LiveError> {
         for (index, node) in self.nodes.iter_mut().enumerate() {
             let (round_trip, next) = (node.traffic.keyspace.round_trip(), self.next_probes.entry(index).or_default());
-            if now + round_trip > expiry && now >= *next && !node.has_reached(expiry, now) {
+            let ran_at = now + Span(round_trip.0 / 2) + self.context.server_delay;
+            if ran_at > expiry && now >= *next && !node.has_reached(expiry, now) {
                 *next = now + Span(round_trip.0 / 4).max(Span::from_millis(5));
                 node.traffic.probe(/* reads_keys */ false)?;
             }

@@ -93,8 +93,8 @@ pub trait Backend {
         unreachable!("only a remote backend gets submissions")
     }
 
-    /// Waits for a server's event, for `until` or for `expiry`. The returned time reaches `expiry` only after
-    /// every command that ran before it has been reported, since one of them may be a renewal, and never passes it.
+    /// Waits for a server's event, for `until` or for `expiry`. The expiry comes only after every command that ran
+    /// before it has been reported, since one of them may be a renewal. Until then, the returned time stays before it.
     fn wait_for_servers(&mut self, _until: Option<Time>, _expiry: Time) -> Result<Wakeup, Self::Error> {
         unreachable!("the world waits only for a remote backend")
     }

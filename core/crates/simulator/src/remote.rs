@@ -4,8 +4,8 @@
 //! trip, in which the other clients must go on. So the world only *submits* the command, and the backend later reports
 //! it as a [`ServerEvent`], in the order in which the server ran the commands.
 //!
-//! The history dates a command at that report, and the server's clock is read with the same delay. No client can tell
-//! this from a network in which the request takes the whole round trip, and the reply no time.
+//! The world dates a command at that report, and reads the server's clock with the same delay. So all that happens on
+//! a server is half a round trip late in the history, which the backend's owner must correct after the run.
 
 use std::sync::Arc;
 
@@ -62,8 +62,10 @@ pub enum ServerEvent {
 pub enum Wakeup {
     /// A server has done something.
     Event(Time, ServerEvent),
-    /// The end of the wait, or the expiry, has come.
+    /// The end of the wait has come.
     Due(Time),
+    /// The expiry has come.
+    Expiry,
     /// The wait had no end, and no command is in flight.
     Idle,
 }
@@ -89,23 +91,22 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.cancel_unobservable_timeouts();
         let limit = self.plan.time_limit.unwrap_or(Time::NEVER);
         let next = self.queue.next_time().or_else(|| self.next_expiry_if_active());
-        match self.backend.wait_for_servers(next.map(|next| next.min(limit)), self.next_expiry.min(limit))? {
+        let expiry = self.next_expiry.min(limit);
+        match self.backend.wait_for_servers(next, expiry)? {
             Wakeup::Idle => return Ok(StepStatus::Finished(EndReason::Idle)),
             Wakeup::Event(at, event) => {
                 self.advance_to(at)?;
                 self.handle_server_event(event)?;
             }
+            Wakeup::Expiry => self.advance_to(expiry)?,
             Wakeup::Due(at) => {
                 self.advance_to(at)?;
-                if self.now >= limit {
-                    return Ok(StepStatus::Finished(EndReason::TimeLimit));
-                }
                 self.dispatch_if_due()?;
             }
         }
         self.inject_triggered()?;
         self.report_stored_values();
-        Ok(StepStatus::Running)
+        Ok(if self.now >= limit { StepStatus::Finished(EndReason::TimeLimit) } else { StepStatus::Running })
     }
 
     fn handle_server_event(&mut self, event: ServerEvent) -> Result<(), B::Error> {

@@ -60,7 +60,7 @@ mod tests {
         let run = repeat_while_late(Span::from_millis(ttl_ms), || {
             attempts += 1;
             let (lag, (transcript, epoch)) = (Span::from_millis(lags_ms[attempts - 1]), Default::default());
-            Ok(LiveRun { history: history.clone(), other_deployment: None, lag, transcript, epoch })
+            Ok(LiveRun { history: history.clone(), other_deployment: None, deviation: None, lag, transcript, epoch })
         });
         (attempts, run.and_then(reject_if_late).is_err())
     }

@@ -12,16 +12,17 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use locklab_core::choices::Choices;
+use locklab_core::history::Event;
 use locklab_core::history::Guard;
-use locklab_core::history::{Event, EventKind, GrantEvent};
 use locklab_core::lock_review::{OptionalCalls, Program, ProgramRun, TrialError};
 use locklab_core::scenario::{FaultTime, Scenario};
-use locklab_core::time::{Span, Time};
+use locklab_core::time::Span;
 use locklab_core::tr;
 
 use self::calibration::Calibration;
 use self::lateness::{MIN_ATTAINABLE_LAG, reject_if_late, repeat_while_late};
 use super::launch::{ClientCode, Launch, LiveRun};
+use super::redating::expiry_in;
 use super::servers::Servers;
 use crate::adapter::{AdapterSpec, messages, name_scripts};
 use crate::clock::source::Clock;
@@ -193,15 +194,7 @@ impl Program for Adapter {
 
 /// Drops the microseconds, which are only noise in a real program's run.
 fn truncate_to_millis(event: &mut Event) {
-    let expiry = match &mut event.kind {
-        EventKind::Grant {
-            event: GrantEvent::Granted { expires_at, .. } | GrantEvent::ExpiryChanged { expires_at, .. },
-            ..
-        } => expires_at.as_mut(),
-        EventKind::Key { record: Some(record), .. } => Arc::make_mut(record).expires_at.as_mut(),
-        _ => None,
-    };
-    for time in expiry.into_iter().chain([&mut event.at]).filter(|time| **time != Time::NEVER) {
+    for time in expiry_in(&mut event.kind).into_iter().chain([&mut event.at]) {
         time.0 -= time.0 % 1_000;
     }
 }

@@ -36,7 +36,7 @@ pub struct Keyspace {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Distance {
     round_trip: Span,
-    /// The time in the reply minus this machine's time at its arrival, in microseconds.
+    /// The server's clock minus this machine's, in microseconds.
     clock_offset: i64,
 }
 
@@ -71,7 +71,7 @@ impl Keyspace {
         self.distances.iter().map(|distance| distance.round_trip).max().unwrap_or_default()
     }
 
-    /// Returns how far the first master's clock, as read over the network, is ahead of this machine's, in microseconds.
+    /// Returns how far the first master's clock is ahead of this machine's, in microseconds.
     pub fn clock_offset(&self) -> i64 {
         self.distances[0].clock_offset
     }
@@ -108,7 +108,7 @@ impl Distance {
             let server_time = seconds.saturating_mul(1_000_000).saturating_add(micros);
             samples.push(Distance {
                 round_trip: Span(received_at.abs_diff(sent_at)),
-                clock_offset: server_time.saturating_sub(received_at),
+                clock_offset: server_time.saturating_sub(sent_at.midpoint(received_at)),
             });
         }
         Ok(samples.into_iter().min().unwrap_or_default())

@@ -13,7 +13,7 @@ pub mod cleanup;
 mod deployment;
 pub mod diagnosis;
 mod forecast;
-mod journal;
+pub mod journal;
 pub mod keyspace;
 mod link;
 pub mod namespace;
@@ -208,7 +208,8 @@ fn distinguishes_nodes(plan: &Plan) -> bool {
         let is_triggered_by_node = matches!(fault.at.trigger, Trigger::Executed { .. });
         targets_client && !is_triggered_by_node
     };
-    plan.replication.reads_from_replica
+    plan.params.iter().any(|lock| lock.nodes.len() > 1)
+        || plan.replication.reads_from_replica
         || plan.replication.min_replicas_to_write > 0
         || !plan.network.links.is_empty()
         || !plan.faults.iter().all(names_no_node)

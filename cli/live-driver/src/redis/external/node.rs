@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use locklab_core::history::KeyChange;
 use locklab_core::simulator::{Executed, NodeContext, RecordChange, ServerEvent, ServerResponse, Submission};
-use locklab_core::time::{EPOCH, LocalClock, Time};
+use locklab_core::time::{EPOCH, LocalClock, Span, Time};
 use locklab_core::wire::{ClientId, NodeId, Records, Reply};
 
 use super::journal::{CallId, Entry};
@@ -33,6 +33,8 @@ pub struct Report {
     pub event: ServerEvent,
     /// The result of the command, if the event is its execution.
     pub executed: Option<Executed>,
+    /// When the server ran that command, if the journal has it.
+    pub ran_at: Option<Time>,
     /// Since when a client has been waiting for the driver to report it.
     pub arrival: Option<Instant>,
 }
@@ -43,9 +45,9 @@ impl RemoteNode {
         RemoteNode { id, traffic: Traffic::new(keyspace), observer, submissions: BTreeMap::new() }
     }
 
-    /// Sets this machine's Unix time at the start of the run, in microseconds.
-    pub fn set_epoch(&mut self, epoch: i64) {
-        self.observer.clock_shift = epoch + self.traffic.keyspace.clock_offset() - EPOCH;
+    /// Sets this machine's Unix time at the start of the run, in microseconds, and how late the world sees the server.
+    pub fn set_epoch(&mut self, epoch: i64, delay: Span) {
+        self.observer.clock_shift = epoch + self.traffic.keyspace.clock_offset() - delay.0.cast_signed() - EPOCH;
     }
 
     pub fn submit(&mut self, owner: Owner, submission: Submission, register: Register) -> Result<(), LiveError> {
@@ -64,19 +66,22 @@ impl RemoteNode {
         Ok(self.traffic.calls.remove(&id).and_then(|call| call.reply))
     }
 
-    /// Returns the next event that is known to have happened before `expiry`.
-    pub fn next_report(&mut self, now: Time, expiry: Time) -> Result<Option<Report>, LiveError> {
-        while let Some(slot) = self.next_journal(expiry)? {
-            let (call, by, changes) = self.take_entry(slot, now).expect("the journal has an entry");
+    /// Returns the next event that is known to have happened before `expiry`, and when the world is to record it.
+    pub fn next_report(&mut self, now: Time, expiry: Time) -> Result<Option<(Time, Report)>, LiveError> {
+        while let Some((time, slot)) = self.next_journal(expiry)? {
+            let (call, by, changes) = self.take_entry(slot, time.min(now)).expect("the journal has an entry");
+            // The news of a key can come after its expiry, but the world must see the key while it exists.
+            let expiries = changes.iter().filter_map(|change| change.record.as_ref()?.expires_at);
+            let at = expiries.map(|expiry| expiry - Span(1)).fold(now, Time::min);
             if let Some(id) = call.filter(|id| self.submissions.contains_key(id)) {
-                return Ok(Some(self.execution(id, changes)));
+                return Ok(Some((at, Report { ran_at: Some(time), ..self.execution(id, changes) })));
             }
             if !changes.is_empty() {
                 let event = ServerEvent::Changed { node: self.id, by, changes };
-                return Ok(Some(Report { event, executed: None, arrival: None }));
+                return Ok(Some((at, Report { event, executed: None, ran_at: None, arrival: None })));
             }
         }
-        Ok(self.next_reply().or_else(|| self.next_notice()))
+        Ok(self.next_reply().or_else(|| self.next_notice()).map(|report| (now, report)))
     }
 
     /// Returns whether every command that ran before `expiry` has been reported. A journal shows that by a later entry.
@@ -114,8 +119,8 @@ impl RemoteNode {
         Time(entry.time.saturating_sub(EPOCH + self.observer.clock_shift).try_into().unwrap_or(0))
     }
 
-    /// Returns the slot of the journal with the earliest entry that can be reported.
-    fn next_journal(&self, expiry: Time) -> Result<Option<u16>, LiveError> {
+    /// Returns the time and the slot of the earliest entry that can be reported.
+    fn next_journal(&self, expiry: Time) -> Result<Option<(Time, u16)>, LiveError> {
         let mut ready = Vec::new();
         for (slot, journal) in &self.traffic.journals {
             let Some(entry) = journal.peek().filter(|entry| self.time_of(entry) < expiry) else { continue };
@@ -123,10 +128,10 @@ impl RemoteNode {
             match needs_reply.map(|id| &self.traffic.calls[&id]) {
                 Some(Call { reply: None, is_lost: true, .. }) => return Err(self.lost_reply()),
                 Some(Call { reply: None, .. }) => {}
-                Some(_) | None => ready.push((entry.time, *slot)),
+                Some(_) | None => ready.push((self.time_of(entry), *slot)),
             }
         }
-        Ok(ready.into_iter().min().map(|(_, slot)| slot))
+        Ok(ready.into_iter().min())
     }
 
     /// Returns the call and the client of a journal's next entry, and the changes that it shows.
@@ -145,7 +150,7 @@ impl RemoteNode {
             None => (self.submissions[&id].clone(), ServerResponse::Blocked { timeout: None }, None),
         };
         let executed = Some(Executed { response, changes, ..Executed::default() });
-        Report { event: ServerEvent::Executed(submission), executed, arrival }
+        Report { event: ServerEvent::Executed(submission), executed, ran_at: None, arrival }
     }
 
     /// Reports a reply that came after its command's entry, or whose command has none.
@@ -156,7 +161,12 @@ impl RemoteNode {
             return Some(self.execution(id, Vec::new()));
         }
         let (submission, reply, arrival) = self.complete(id)?;
-        Some(Report { event: ServerEvent::Replied(submission, reply), executed: None, arrival: Some(arrival) })
+        Some(Report {
+            event: ServerEvent::Replied(submission, reply),
+            executed: None,
+            ran_at: None,
+            arrival: Some(arrival),
+        })
     }
 
     fn next_notice(&mut self) -> Option<Report> {
@@ -168,7 +178,7 @@ impl RemoteNode {
             Notice::Push(message) => ServerEvent::Pushed { node, client, message },
             Notice::Closed => ServerEvent::Closed { node, client },
         };
-        Some(Report { event, executed: None, arrival: Some(arrival) })
+        Some(Report { event, executed: None, ran_at: None, arrival: Some(arrival) })
     }
 
     /// Removes a call if it has its reply.
