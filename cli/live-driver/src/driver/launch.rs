@@ -12,7 +12,9 @@ use locklab_core::simulator::{Plan, Run, run_with};
 use locklab_core::time::{EPOCH, Span};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
+use super::conformance::first_deviation;
 use super::external::Remote;
+use super::redating::redate;
 use super::servers::Servers;
 use super::start_limiter::StartLimiter;
 use super::{setup, unsupported};
@@ -68,6 +70,8 @@ pub struct LiveRun {
     pub other_deployment: Option<Text>,
     /// The largest lag behind schedule, rounded up to milliseconds.
     pub(super) lag: Span,
+    /// Says where an external server did not behave as Redis does, if that was found.
+    pub(super) deviation: Option<Text>,
     /// Empty unless the clients ran the user's program.
     pub(super) transcript: Transcript,
     /// The Unix time at the start of the run, in microseconds.
@@ -112,7 +116,9 @@ impl Launch<'_> {
         let backend = RemoteBackend::connect(keyspaces, context)?;
         let (mut run, backend) = run_with(self.plan.clone(), backend, self.choices.clone())?;
         backend.add_late_replies(&mut run.history);
-        Ok(LiveRun { other_deployment, ..self.finish(run, servers, &backend.context) })
+        let deviation = first_deviation(&run.history.events, &backend.executions, &self.plan);
+        redate(&mut run.history.events, &backend.executions, backend.context.server_delay, &self.plan);
+        Ok(LiveRun { other_deployment, deviation, ..self.finish(run, servers, &backend.context) })
     }
 
     fn attempt(&self) -> Result<LiveRun, LiveError> {
@@ -162,7 +168,7 @@ impl Launch<'_> {
             Clients::Adapters(adapters) => adapters.transcript(),
         };
         let lag = Span::from_millis(context.clock.max_lag().as_micros().div_ceil(1_000) as u64);
-        LiveRun { history, other_deployment: None, lag, transcript, epoch: context.epoch() }
+        LiveRun { history, other_deployment: None, deviation: None, lag, transcript, epoch: context.epoch() }
     }
 
     fn start(&self) -> Result<(RunningServers, LiveContext), LiveError> {

@@ -2,11 +2,13 @@
 //!
 //! [`run`] and [`Adapter`] only decide what to run. Both then go through [`Launch`].
 
+mod conformance;
 mod divergence;
 mod end;
 mod external;
 mod launch;
 mod program;
+mod redating;
 mod servers;
 mod setup;
 mod start_limiter;
@@ -161,7 +163,7 @@ fn run_on_wall_clock(
     }
     Arc::make_mut(&mut launch.plan).time_limit = Some(reference.time_limit());
     let mut run = remote.map_or_else(|| launch.run(), |remote| launch.run_remote(remote))?;
-    let simulation = reference.judge(&run.history, run.lag, valid.transform.scale);
+    let simulation = reference.judge(&run, valid.transform.scale);
     run.set_measurements(WallClockRun { round_trip, key_prefix, ..run.measurements(simulation) });
     Ok(run)
 }

@@ -32,7 +32,7 @@ pub fn describe(
 ) -> LiveSetup {
     let plans_reset = plan.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Reset { .. }));
     let faults = history.events.iter().filter_map(|event| match &event.kind {
-        EventKind::Fault(FaultEvent::Reset { .. }) if !plans_reset => Some(Real(RunPart::NetworkFault)),
+        EventKind::Fault(FaultEvent::Reset { .. }) if !plans_reset => Some(Real(RunPart::ServerReset)),
         EventKind::Fault(event) => fault(event),
         _ => None,
     });

@@ -2,15 +2,17 @@
 //!
 //! The *lag* is the longest time by which the driver was late for an event. If the two runs have different results, the
 //! simulation is repeated with delays of up to that lag. If these can bring about the live result, Locklab may have
-//! caused it, and the run is inconclusive. Otherwise the difference is real.
+//! caused it, and the run is inconclusive. Otherwise the difference is real, as it always is if the server itself
+//! [deviates](super::conformance).
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use locklab_core::checker::{Ending, RunVerdict, check};
+use locklab_core::checker::{Ending, Headline, RunVerdict, check};
 use locklab_core::choices::{ChoiceKind, Choices};
-use locklab_core::history::{Agreement, ClientStep, EndReason, EventKind, History, Machine};
+use locklab_core::history::{Agreement, ClientStep, EndReason, EventKind, History, LossReason, Machine};
 use locklab_core::i18n::Text;
-use locklab_core::scenario::{Expectation, Fault, FaultKind, FaultTime, LinkSettings, Scenario, Trigger};
+use locklab_core::scenario::{Fault, FaultKind, FaultTime, LinkSettings, Scenario, Trigger};
 use locklab_core::simulator::{MAX_STEPS, Plan, simulate_once};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
@@ -19,6 +21,7 @@ use locklab_core::wire::{ClientId, NodeId};
 use super::LiveRequest;
 use super::divergence::first_divergence;
 use super::end::{FinitePlan, end_of};
+use super::launch::LiveRun;
 use crate::error::LiveError;
 
 /// Events that are closer than this can swap places on any network.
@@ -78,35 +81,31 @@ impl<'a> Reference<'a> {
     }
 
     /// Compares a live run, whose durations were divided by `scale`, with the simulation.
-    pub fn judge(&self, live: &History, lag: Span, scale: u32) -> Agreement {
-        let (seen, expected) = (self.outcome(live), self.outcome(&self.run.simulated));
-        let divergence = first_divergence(live, &self.run.simulated);
-        let mut sentences = Vec::from_iter(self.overshoot(live));
-        if !sentences.is_empty() && seen.verdict != RunVerdict::DataCorrupted {
+    pub fn judge(&self, run: &LiveRun, scale: u32) -> Agreement {
+        let (live, simulated) = (&run.history, &self.run.simulated);
+        let (seen, expected) = (self.outcome(live), self.outcome(simulated));
+        let (overshoot, [live_headline, headline]) = (self.overshoot(live), [live, simulated].map(headline));
+        let result = tr!("The simulation's result is \"{result}\".", result = headline.text());
+        let facts = [run.deviation.clone(), overshoot.clone(), Some(result), first_divergence(live, simulated)];
+        let details = join(facts.into_iter().flatten());
+        let (cause, advice) = if run.deviation.is_some() {
+            return Agreement::Differs { details };
+        } else if overshoot.is_some() && seen.verdict != RunVerdict::DataCorrupted {
             let advice = tr!("Check whether the server or this machine is overloaded, and run it again.");
-            let details = join(sentences.into_iter().chain(divergence).chain([advice]));
-            return Agreement::Inconclusive { cause: tr!("the run took far longer than its simulation"), details };
-        }
-        if !self.run.is_modelled {
+            (tr!("the run took far longer than its simulation"), advice)
+        } else if !self.run.is_modelled {
             return Agreement::NotSimulated;
-        }
-        if seen == expected {
-            return Agreement::Agrees { note: sentences.pop().or_else(|| self.effect_of_network(&expected)) };
-        }
-        sentences.push(tr!("The simulation's result is \"{result}\".", result = headline(&self.run.simulated)));
-        sentences.extend(divergence);
-        if !self.with_lag(lag.max(MIN_LAG)).any(|delayed| delayed.reaches(&seen, &expected)) {
-            return Agreement::Differs { details: join(sentences) };
-        }
-        sentences.push(match scale {
-            1 => tr!(
-                "Run it on a quieter machine, or leave more than {lag} between events that must keep their order, \
-                      such as two starts, or the end of the work and of the lease.",
-                lag
-            ),
-            _ => tr!("Use a smaller --time-scale, or none."),
-        });
-        Agreement::Inconclusive { cause: lag_cause(lag), details: join(sentences) }
+        } else if seen == expected {
+            let reads_differently = overshoot.is_some() || live_headline.label != headline.label;
+            return Agreement::Agrees {
+                note: reads_differently.then_some(details).or_else(|| self.effect_of_network(&expected)),
+            };
+        } else if self.with_lag(run.lag.max(MIN_LAG)).any(|delayed| delayed.reaches(&seen, &expected)) {
+            (lag_cause(run.lag), lag_advice(run.lag, scale))
+        } else {
+            return Agreement::Differs { details };
+        };
+        Agreement::Inconclusive { cause, details: join([details, advice]) }
     }
 
     /// Says so if the run was stopped for taking too long.
@@ -119,17 +118,25 @@ impl<'a> Reference<'a> {
 
     /// Says so if the result is due to the round trip, which a plain simulation of the file lacks.
     fn effect_of_network(&self, expected: &Outcome) -> Option<Text> {
-        let one_way = Span(self.round_trips.iter().max()?.0 / 2).rounded_down();
+        let round_trip = *self.round_trips.iter().max()?;
         let near = Reference::new(self.request, self.choices, Vec::new()).ok()?.run.simulated;
-        (self.outcome(&near) != *expected).then(|| {
-            let setting = format!("network.latency={}", self.request.scenario.network.default.latency + one_way);
-            tr!(
-                "The round trip matters: without it, the result is \"{result}\". \
-                 To study that, simulate with `--set {setting}`.",
-                result = headline(&near),
-                setting
-            )
-        })
+        if self.outcome(&near) == *expected {
+            return None;
+        }
+        let result =
+            tr!("The round trip matters: without it, the result is \"{result}\".", result = headline(&near).text());
+        let latency = self.request.scenario.network.default.latency + Span(round_trip.0 / 2).rounded_down();
+        let hint = match first_timeout(&self.run.simulated).filter(|timeout| *timeout < round_trip) {
+            Some(timeout) => tr!(
+                "The lock's requests time out after {timeout}, before any reply can arrive (`timeout` in `[lock]`).",
+                timeout
+            ),
+            None => tr!(
+                "To study that, add `--set network.latency={latency}` to a simulation.",
+                latency = latency.to_string()
+            ),
+        };
+        Some(join([result, hint]))
     }
 
     /// Simulates the run with delays of up to `lag`.
@@ -149,8 +156,7 @@ impl<'a> Reference<'a> {
 
     fn outcome(&self, history: &History) -> Outcome {
         let report = check(history);
-        // Metrics are left out, because any delay changes them.
-        let expectation = self.request.expectation.map(|it| Expectation { metrics: Vec::new(), ..it.clone() });
+        let expectation = self.request.expectation.map(|it| it.clone().in_real_time());
         let faults = report.ineffective_faults.iter().map(|ineffective| ineffective.fault);
         Outcome {
             verdict: report.run_verdict,
@@ -225,6 +231,32 @@ pub fn lag_cause(lag: Span) -> Text {
     tr!("Locklab itself lagged by up to {lag}, which can change this result", lag)
 }
 
+fn lag_advice(lag: Span, scale: u32) -> Text {
+    match scale {
+        1 => tr!(
+            "Run it on a quieter machine, or leave more than {lag} between events that must keep their order, \
+             such as two starts, or the end of the work and of the lease.",
+            lag
+        ),
+        _ => tr!("Use a smaller --time-scale, or none."),
+    }
+}
+
+/// Returns how long the first request that timed out had waited.
+fn first_timeout(history: &History) -> Option<Span> {
+    let mut sent = BTreeMap::new();
+    history.events.iter().find_map(|event| match event.kind {
+        EventKind::Sent { client, request, .. } => {
+            sent.insert((client, request), event.at);
+            None
+        }
+        EventKind::RequestFailed { client, request, reason: LossReason::TimedOut, .. } => {
+            Some(event.at.since(*sent.get(&(client, request))?))
+        }
+        _ => None,
+    })
+}
+
 /// Adds half of each node's round trip to the latency between it and the clients. The nodes of a cluster share one.
 fn with_round_trips(mut plan: Plan, round_trips: &[Span]) -> Plan {
     for (node, round_trip) in
@@ -240,8 +272,8 @@ fn with_round_trips(mut plan: Plan, round_trips: &[Span]) -> Plan {
     plan
 }
 
-fn headline(history: &History) -> Text {
-    check(history).headline(history).text()
+fn headline(history: &History) -> Headline {
+    check(history).headline(history)
 }
 
 fn join(sentences: impl IntoIterator<Item = Text>) -> Text {

@@ -81,7 +81,7 @@ fn details_show_the_threshold_of_each_unsafe_cell() {
 
 #[test]
 fn a_comparison_that_tested_nothing_fails() {
-    let output = locklab(&["compare", "redlock+script", "--faults", "pause"]);
+    let output = locklab(&["compare", "etcd+script", "--faults", "pause"]);
     assert_eq!(output.code, Some(1), "{}", output.stdout);
 }
 

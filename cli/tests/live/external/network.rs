@@ -123,6 +123,11 @@ fn a_server_that_ignores_nx_fails_the_run() {
     let output = run(BUYERS, &url, &[], 1);
     assert!(output.stdout.starts_with("Data corrupted"), "{}", output.stdout);
     assert_says(&output, &[" UTC, with a round trip of", "The simulation disagrees", "The runs part where w-"]);
+    // With a lease that is as long as the work, lag could also lose an update. But it cannot explain the second OK.
+    assert_says(
+        &run(&BUYERS.replace("60s", "2s").replace("500ms", "2s"), &url, &[], 1),
+        &["it answered OK instead of (nil)"],
+    );
 }
 
 #[test]
@@ -155,15 +160,51 @@ fn a_stall_of_locklab_that_outlasts_the_lease_is_inconclusive() {
 }
 
 #[test]
-fn a_run_that_takes_far_too_long_ends_and_says_why() {
+fn a_server_that_shortens_the_ttl_is_found_out_even_without_harm() {
     let server = TestRedis::start();
-    // The holder stores another token than its own, so it cannot release the lock.
     let url = delay_proxy::start(server.port(), ROUND_TRIP, |command, _| {
+        *command =
+            Command::new(command.args().iter().map(|word| if **word == *b"60000" { b"30000" } else { &word[..] }));
+    });
+    assert_says(&run(BUYERS, &url, &[], 0), &["The simulation disagrees", "`lock` has a TTL of"]);
+}
+
+#[test]
+fn a_lease_begins_half_a_round_trip_before_its_reply_arrives() {
+    let server = TestRedis::start();
+    let url = delay_proxy::start(server.port(), Duration::from_millis(100), |_, _| {});
+    let scenario = "title = 'T'\nlock = { kind = 'token-lua', ttl = '1s' }\nclient = [{ name = 'A', work = '980ms' }]";
+    let output = locklab_with(&["run", "-", "--redis", &url], &[], scenario.as_bytes());
+    assert_says(&output, &["lease overrun", "The simulation agrees"]);
+}
+
+#[test]
+fn a_request_that_the_cleanup_overtakes_leaves_no_key() {
+    let (server, has_ended) = (TestRedis::start(), Arc::new(OnceLock::new()));
+    let gate = has_ended.clone();
+    let url = delay_proxy::start(server.port(), Duration::ZERO, move |command, _| {
         if is_acquire(command) {
-            *command = Command::new(["SET", command.arg(1).unwrap(), "other", "NX", "PX", "60000"]);
+            *gate.wait()
         }
     });
-    let output = run(&BUYERS.replace("500ms", "10ms"), &url, &[], 3);
+    locklab_with(&["run", "-", "--redis", &url], &[], format!("time_limit = '1s'\n{BUYERS}").as_bytes());
+    has_ended.set(()).unwrap();
+    // The stock was set too.
+    wait_until("both acquires have run", || {
+        call::<String>(server.port(), "INFO commandstats").contains("_set:calls=3,")
+    });
+    assert_eq!(keys(&[server.port()]), [""; 0]);
+}
+
+#[test]
+fn a_run_that_takes_far_too_long_ends_and_says_why() {
+    let server = TestRedis::start();
+    let url = delay_proxy::start(server.port(), Duration::ZERO, |command, _| {
+        if is_acquire(command) {
+            thread::sleep(Duration::from_secs(1));
+        }
+    });
+    let output = run(&BUYERS.replace("count = 2", "runs = 30").replace("500ms", "1ms"), &url, &[], 3);
     assert_says(&output, &["Inconclusive: the run took far longer", "Locklab stopped the run after"]);
 }
 

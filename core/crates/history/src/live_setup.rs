@@ -110,6 +110,8 @@ pub enum RunPart {
     Failover,
     /// A partition, a reset or a fault of one message.
     NetworkFault,
+    /// A connection that the server closed by itself, as after its idle timeout.
+    ServerReset,
     /// A clock that is off, jumps or drifts.
     ClockError,
     /// A slow server or dependency.
@@ -157,7 +159,7 @@ impl WallClockRun {
         };
         let (comparison, details) = match &self.simulation {
             Agreement::Agrees { note } => {
-                (tr!("The simulation agrees, and Locklab lagged by at most {lag}.", lag), note.as_ref())
+                (tr!("The simulation agrees on the verdict, and Locklab lagged by at most {lag}.", lag), note.as_ref())
             }
             Agreement::Differs { details } => (
                 tr!("The simulation disagrees, and Locklab's lag of at most {lag} does not explain that.", lag),
@@ -212,6 +214,7 @@ impl RunPart {
             RunPart::Crash => tr!("part" => "crash"),
             RunPart::Failover => tr!("part" => "failover"),
             RunPart::NetworkFault => tr!("part" => "network fault"),
+            RunPart::ServerReset => tr!("part" => "server's closing of a connection"),
             RunPart::ClockError => tr!("part" => "clock error"),
             RunPart::Slowdown => tr!("part" => "slowdown"),
             RunPart::Eviction => tr!("part" => "eviction"),

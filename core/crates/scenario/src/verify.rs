@@ -52,6 +52,12 @@ impl Expectation {
         *name == "grants" && amount.is_zero()
     }
 
+    /// Keeps only the metric `grants = 0`. The others are exact values, which real timing cannot reproduce.
+    pub fn in_real_time(mut self) -> Expectation {
+        self.metrics.retain(Expectation::is_no_grants);
+        self
+    }
+
     /// Checks that exactly the declared faults were ineffective, so that a test cannot pass without its faults.
     fn fault_mismatches<'a>(&'a self, report: &'a Report) -> impl Iterator<Item = Text> + 'a {
         let was_ineffective =

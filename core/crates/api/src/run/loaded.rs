@@ -264,8 +264,7 @@ fn with_stated_servers(mut scenario: Scenario, lock: &LockSpec) -> Scenario {
 pub(super) fn check_expectation(expectation: Option<&Expectation>, run: &CheckedRun) -> ExpectationResult {
     let Some(mut expectation) = expectation.cloned() else { return ExpectationResult::Absent };
     if run.timing == Reproducibility::WallClock {
-        // Keep only `grants = 0`. Other expected metrics are exact values, which real timing cannot reproduce.
-        expectation.metrics.retain(Expectation::is_no_grants);
+        expectation = expectation.in_real_time();
     }
     let differences = expectation.compare(&run.report, &run.history).differences;
     if differences.is_empty() { ExpectationResult::Met } else { ExpectationResult::Unmet(differences) }

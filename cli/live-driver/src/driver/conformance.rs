@@ -1,0 +1,100 @@
+//! Checks whether a remote server did what Redis does, by repeating the run's commands on the model.
+//!
+//! The model gets each command in the server's order and at the server's time, so no lag can explain a difference.
+//! The check ends without a finding where the two could rightly part: at a blocking command, a client's own
+//! transaction, an error, or a difference that comes close to an expiry. It skips locks that store the time.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use locklab_core::history::{Event, EventKind};
+use locklab_core::i18n::Text;
+use locklab_core::simulator::{Backend, Model, NodeContext, Plan, ServerCall, ServerResponse};
+use locklab_core::time::{LocalClock, Span, Time};
+use locklab_core::tr;
+use locklab_core::wire::{Command, NodeId, Record, Records, Reply};
+
+use crate::redis::external::journal::MAX_TRANSACTION;
+
+/// Describes the first command after which a server's keys differ from the model's, if the check gets that far.
+/// `executions` has the server's time of each executed command, unless that only subscribes or is queued.
+pub fn first_deviation(events: &[Event], executions: &[Option<Time>], plan: &Arc<Plan>) -> Option<Text> {
+    if plan.has_sessions || plan.lock.reads_clock() {
+        return None;
+    }
+    let (mut model, clock) = (Model::new(plan.clone()), &LocalClock::default());
+    for command in &plan.setup_commands {
+        let at = NodeContext { node: NodeId(0), now: Time::START, clock };
+        let Ok(executed) = model.execute(ServerCall { at, client: None, command });
+        // The setup ran at some time before the start, so the end of its TTL is unknown.
+        if executed.changes.iter().flat_map(|change| &change.record).any(|record| record.expires_at.is_some()) {
+            return None;
+        }
+    }
+    let (mut actual, mut expiries) = (vec![Records::new(); plan.nodes.len()], BTreeSet::new());
+    let mut executions = executions.iter();
+    // Each group is a command with its changes, or other events.
+    let is_command = |event: &Event| matches!(event.kind, EventKind::Executed { .. });
+    for group in events.chunk_by(|previous, next| previous.at == next.at && !is_command(next)) {
+        group.iter().for_each(|event| apply(&mut actual, event));
+        let EventKind::Executed { node, client, command, reply, .. } = &group[0].kind else { continue };
+        let Some(now) = *executions.next()? else { continue };
+        let at = NodeContext { node: *node, now, clock };
+        let Ok(_) = model.expire(at);
+        let Ok(executed) = model.execute(ServerCall { at, client: *client, command });
+        let (ServerResponse::Reply(expected), Some(reply)) = (&executed.response, reply) else { return None };
+        if expected.error_code().or(reply.error_code()).is_some() || is_unpredictable(command) {
+            return None;
+        }
+        let (Ok(records), actual) = (model.records(at), &actual[usize::from(node.0)]);
+        expiries.extend(records.values().filter_map(|record| record.expires_at));
+        let answer = ((*expected == Reply::Nil) != (**reply == Reply::Nil)).then(|| {
+            tr!("it answered {reply} instead of {expected}", reply = reply.to_string(), expected = expected.to_string())
+        });
+        let mut keys = records.keys().chain(actual.keys());
+        if let Some(problem) =
+            answer.or_else(|| keys.find_map(|key| difference(key, actual.get(key), records.get(key), now)))
+        {
+            let is_certain =
+                expiries.range(now - MAX_TRANSACTION..=now.max(group[0].at) + MAX_TRANSACTION).next().is_none();
+            let command = if command.script_digest().is_some() { command.name() } else { command.to_string() };
+            return is_certain
+                .then(|| tr!("The server departs from Redis's model at `{command}`: {problem}.", command, problem));
+        }
+    }
+    None
+}
+
+fn apply(servers: &mut [Records], event: &Event) {
+    let EventKind::Key { node, key, record, .. } = &event.kind else { return };
+    let records = &mut servers[usize::from(node.0)];
+    match record {
+        Some(record) => records.insert(key.to_string(), Record::clone(record)),
+        None => records.remove(&**key),
+    };
+}
+
+/// Returns whether a command, or its script, may store a reading of the clock or make a random choice.
+fn is_unpredictable(command: &Command) -> bool {
+    let text = command.script_source().map_or_else(|| command.name(), str::to_uppercase);
+    text.split(|char: char| !char.is_alphabetic()).any(|word| ["TIME", "RANDOM", "SPOP", "SRANDMEMBER"].contains(&word))
+}
+
+/// Says how a key on the server differs from that in the model, as a clause.
+fn difference(key: &str, actual: Option<&Record>, expected: Option<&Record>, now: Time) -> Option<Text> {
+    let (actual, expected) = match (actual, expected) {
+        (None, _) => return Some(tr!("`{key}` is missing", key)),
+        (_, None) => return Some(tr!("`{key}` should not exist", key)),
+        (Some(actual), Some(expected)) if actual.value != expected.value => {
+            return Some(tr!("`{key}` has another value", key));
+        }
+        (Some(actual), Some(expected)) => (actual.expires_at, expected.expires_at),
+    };
+    let [one, other] = [actual, expected].map(|expiry| expiry.unwrap_or(Time::NEVER));
+    let [actual, expected] = [actual, expected].map(|expiry| match expiry {
+        Some(expiry) => tr!("a TTL of {ttl}", ttl = expiry.since(now).rounded_down()),
+        None => tr!("no TTL"),
+    });
+    (Span(one.0.abs_diff(other.0)) > MAX_TRANSACTION)
+        .then(|| tr!("`{key}` has {actual} instead of {expected}", key, actual, expected))
+}
