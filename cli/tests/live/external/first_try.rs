@@ -26,7 +26,7 @@ fn the_missing_acl_rules_are_named_before_any_write_and_are_enough() {
     call::<()>(server.port(), advice);
     run(&scenario, &url, &[], 0);
 
-    call::<()>(server.port(), "ACL SETUSER app resetchannels -@all");
+    call::<()>(server.port(), "ACL SETUSER app resetkeys resetchannels -@all");
     let error = run(&scenario, &url, &[], 3).stderr;
     call::<()>(server.port(), error.split('`').find(|quoted| quoted.starts_with("ACL SETUSER")).expect(&error));
     run(&scenario, &url, &[], 0);

@@ -47,7 +47,10 @@ pub fn check(
         return refusals.first().map_or(Ok(()), |(_, error)| Err(messages::refused(server, error)));
     }
     // What could not be checked is asked for too, so that one request to the administrator is enough.
-    rules.extend(names.iter().filter(|_| !can_queue).map(|name| format!("+{}", name.to_lowercase())));
+    if !can_queue {
+        rules.extend(names.iter().map(|name| format!("+{}", name.to_lowercase())));
+        rules.insert(format!("~{}", prefix.pattern()));
+    }
     if rules.contains("+subscribe") || rules.contains("+publish") {
         rules.insert(format!("&{}", prefix.pattern()));
     }
