@@ -63,6 +63,10 @@ impl Keyspace {
         let mut keyspace =
             Keyspace { deployment, namespace, slots: BTreeSet::new(), connections: forecast.connections, distances };
         keyspace.slots = forecast.keys.iter().map(|key| keyspace.slot_of(key)).collect();
+        if keyspace.slots.is_empty() {
+            // Scripts that declare no key need a journal too.
+            keyspace.slots.insert(0);
+        }
         Ok(keyspace)
     }
 
