@@ -16,6 +16,9 @@ use locklab_core::wire::{Command, NodeId, Record, Records, Reply};
 
 use crate::redis::external::journal::MAX_TRANSACTION;
 
+/// What reads the clock, or makes a random choice.
+const UNPREDICTABLE: [&str; 6] = ["TIME", "EXPIRETIME", "PEXPIRETIME", "RANDOM", "SPOP", "SRANDMEMBER"];
+
 /// Describes the first command after which a server's keys differ from the model's, if the check gets that far.
 /// `executions` has the server's time of each executed command, unless that only subscribes or is queued.
 pub fn first_deviation(events: &[Event], executions: &[Option<Time>], plan: &Arc<Plan>) -> Option<Text> {
@@ -32,7 +35,7 @@ pub fn first_deviation(events: &[Event], executions: &[Option<Time>], plan: &Arc
         }
     }
     let (mut actual, mut expiries) = (vec![Records::new(); plan.nodes.len()], BTreeSet::new());
-    let mut executions = executions.iter();
+    let (mut executions, mut reads_ttl) = (executions.iter(), false);
     // Each group is a command with its changes, or other events.
     let is_command = |event: &Event| matches!(event.kind, EventKind::Executed { .. });
     for group in events.chunk_by(|previous, next| previous.at == next.at && !is_command(next)) {
@@ -43,11 +46,16 @@ pub fn first_deviation(events: &[Event], executions: &[Option<Time>], plan: &Arc
         let Ok(_) = model.expire(at);
         let Ok(executed) = model.execute(ServerCall { at, client: *client, command });
         let (ServerResponse::Reply(expected), Some(reply)) = (&executed.response, reply) else { return None };
-        if expected.error_code().or(reply.error_code()).is_some() || is_unpredictable(command) {
+        if expected.error_code().or(reply.error_code()).is_some() || uses(command, &UNPREDICTABLE) {
             return None;
         }
         let (Ok(records), actual) = (model.records(at), &actual[usize::from(node.0)]);
         expiries.extend(records.values().filter_map(|record| record.expires_at));
+        // A stored reading of a TTL can be off by a millisecond.
+        reads_ttl |= uses(command, &["TTL", "PTTL"]);
+        if reads_ttl && records.iter().any(|(key, own)| actual.get(key).is_some_and(|other| other.value != own.value)) {
+            return None;
+        }
         let answer = ((*expected == Reply::Nil) != (**reply == Reply::Nil)).then(|| {
             tr!("it answered {reply} instead of {expected}", reply = reply.to_string(), expected = expected.to_string())
         });
@@ -74,10 +82,10 @@ fn apply(servers: &mut [Records], event: &Event) {
     };
 }
 
-/// Returns whether a command, or its script, may store a reading of the clock or make a random choice.
-fn is_unpredictable(command: &Command) -> bool {
+/// Returns whether a command's name, or its script, has one of these upper-case words.
+fn uses(command: &Command, words: &[&str]) -> bool {
     let text = command.script_source().map_or_else(|| command.name(), str::to_uppercase);
-    text.split(|char: char| !char.is_alphabetic()).any(|word| ["TIME", "RANDOM", "SPOP", "SRANDMEMBER"].contains(&word))
+    text.split(|char: char| !char.is_alphabetic()).any(|word| words.contains(&word))
 }
 
 /// Says how a key on the server differs from that in the model, as a clause.

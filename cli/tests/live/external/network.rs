@@ -170,6 +170,14 @@ fn a_server_that_shortens_the_ttl_is_found_out_even_without_harm() {
 }
 
 #[test]
+fn a_lock_that_stores_a_ttl_does_not_discredit_the_server() {
+    let server = TestRedis::start();
+    let scenario =
+        BUYERS.replace("token-lua", "redisson-fair").replace("count = 2", "count = 8").replace("500ms", "50ms");
+    assert_says(&run(&scenario, &super::url(server.port()), &[], 0), &["The simulation agrees"]);
+}
+
+#[test]
 fn a_lease_begins_half_a_round_trip_before_its_reply_arrives() {
     let server = TestRedis::start();
     let url = delay_proxy::start(server.port(), Duration::from_millis(100), |_, _| {});
@@ -181,17 +189,27 @@ fn a_lease_begins_half_a_round_trip_before_its_reply_arrives() {
 #[test]
 fn a_request_that_the_cleanup_overtakes_leaves_no_key() {
     let (server, has_ended) = (TestRedis::start(), Arc::new(OnceLock::new()));
+    let scenario = "title = 'T'\ntime_limit = '1s'\nclient = [{ name = 'w', count = 2, work = '1s' }]
+[lock]\nkind = 'undeclared'\ndefinition = '''
+acquire:
+    EVAL @take 0 {key} {token} NX -> OK: done, nil: retry
+release:
+    EVAL @free 0 {key}
+script take:
+    return redis.call('SET', ARGV[1], ARGV[2], ARGV[3])
+script free:
+    return redis.call('DEL', ARGV[1])
+'''";
     let gate = has_ended.clone();
     let url = delay_proxy::start(server.port(), Duration::ZERO, move |command, _| {
         if is_acquire(command) {
             *gate.wait()
         }
     });
-    locklab_with(&["run", "-", "--redis", &url], &[], format!("time_limit = '1s'\n{BUYERS}").as_bytes());
+    locklab_with(&["run", "-", "--redis", &url], &[], scenario.as_bytes());
     has_ended.set(()).unwrap();
-    // The stock was set too.
     wait_until("both acquires have run", || {
-        call::<String>(server.port(), "INFO commandstats").contains("_set:calls=3,")
+        call::<String>(server.port(), "INFO commandstats").contains("_set:calls=2,")
     });
     assert_eq!(keys(&[server.port()]), [""; 0]);
 }
