@@ -94,15 +94,34 @@ fn a_wait_behind_a_dead_or_hung_holder_is_told() {
 
 #[test]
 fn a_lease_that_expires_while_its_release_travels_was_not_left_behind() {
-    for starts in ["1s", "3000ms", "3001ms"] {
-        let text = format!(
-            "lock = {{ kind = 'token-lua', ttl = '3s' }}
+    let run = |lock: &str, starts: &str, fault: &str| {
+        answer(&format!(
+            "lock = {{ kind = '{lock}', ttl = '3s' }}
+             servers.redis = '{}'
              network.latency = '1ms'
              resource.kind = 'ledger'
-             client = [{{ name = 'A', work = '2995ms' }}, {{ name = 'B', starts = '{starts}', work = '10ms' }}]"
-        );
-        assert!(answer(&text).starts_with("Near miss: A's lease had only 1 ms left"), "{}", answer(&text));
+             client = [
+                 {{ name = 'A', work = '2995ms' }},
+                 {{ name = 'B', starts = '{starts}', work = '10ms' }},
+                 {{ name = 'C', starts = '3s', steps = ['5s'] }},
+             ]
+             fault = [{fault}]",
+            if lock == "redlock" { "independent" } else { "single" }
+        ))
+    };
+    let unrelated_faults = [
+        ("token-lua", ""),
+        ("token-lua", "{ pause = 'C', at = '3001500us', for = '1s' }"),
+        ("redlock", "{ crash = 'node-1', at = '0s' }"),
+    ];
+    for (lock, fault) in unrelated_faults {
+        for starts in ["1s", "3000ms", "3001ms"] {
+            let answer = run(lock, starts, fault);
+            assert!(answer.starts_with("Near miss: A's lease had only 1 ms left"), "{fault}\n{answer}");
+        }
     }
+    let lost = run("token-lua", "1s", "{ drop = 'request', client = 'A', at = '3000500us' }");
+    assert!(lost.starts_with("Lock left behind"), "{lost}");
 }
 
 #[test]

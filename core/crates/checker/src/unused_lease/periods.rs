@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId};
-use locklab_history::{ActiveLease, ClientEvent, EventKind, GrantEvent, GrantId, LeaveReason, LockEvent, Mode};
+use locklab_history::{ActiveLease, ClientEvent, EventKind, GrantEvent, GrantId, LeaveReason, LockEvent, Mode, Phase};
 use serde::{Deserialize, Serialize};
 
 use super::{Absence, BRIEF_ABSENCE};
@@ -45,6 +45,12 @@ impl UnusedLease {
     /// Returns whether the period is no longer than any client is slow at times.
     pub(super) fn is_short(&self) -> bool {
         self.length().is_some_and(|length| length <= BRIEF_ABSENCE)
+    }
+
+    /// Returns whether the holder had finished with the lease, and has entered no critical section since.
+    fn follows_last_section(&self, state: &RunState) -> bool {
+        self.absence == Absence::Finished
+            && state.client(self.holder).is_some_and(|holder| holder.last_section_since() <= Some(self.from))
     }
 }
 
@@ -87,12 +93,18 @@ impl UnusedLeases {
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, by, .. } } => {
                 let Some(period) = self.open.remove(&(lock, grant)) else { return };
                 let is_ended_by_holder = by == Some(period.holder);
-                // A lease can also expire just before its release arrives.
-                let is_normal_release = (is_ended_by_holder || period.is_short())
-                    && period.absence == Absence::Finished
+                let is_normal_release = is_ended_by_holder
                     && self.releasing.contains(&period.holder)
-                    && before.client(period.holder).is_some_and(|it| it.last_section_since() <= Some(period.from));
+                    && period.follows_last_section(before);
                 self.closed.extend((!is_normal_release).then_some(UnusedLease { is_ended_by_holder, ..period }));
+            }
+            // A lease that has expired just before its release arrives would not have ended sooner by that release.
+            EventKind::Executed { client: Some(client), phase: Phase::Release, .. } => {
+                let is_prompt = |period: &UnusedLease| period.is_short() || self.releasing.contains(&client);
+                self.closed.retain(|period| {
+                    let has_expired = period.holder == client && !period.is_ended_by_holder;
+                    !(has_expired && is_prompt(period) && period.follows_last_section(before))
+                });
             }
             _ => {}
         }
