@@ -125,6 +125,32 @@ fn a_lease_that_expires_while_its_release_travels_was_not_left_behind() {
 }
 
 #[test]
+fn a_request_that_fails_after_the_lock_has_failed_is_told() {
+    let text = "
+        lock = { kind = 'token-lua', ttl = '10s' }
+        resource = [
+            { name = 'x', kind = 'ledger', initial = 100, minimum = 0, stored_in = 'postgresql' },
+            { name = 'y', kind = 'ledger', initial = 100, minimum = 0, stored_in = 'postgresql' },
+        ]
+        fault = [{ pause = 'A', at = 'A.wrote', for = '15s' }]
+        [[client]]
+        name = 'A'
+        steps = ['lock', 'begin', 'atomic x amount=-30', '1s', 'atomic y amount=30', 'commit', 'unlock']
+        [[client]]
+        name = 'B'
+        starts = '1s'
+        steps = ['lock', 'begin', 'atomic y amount=-30', '1s', 'atomic x amount=30', 'commit', 'unlock']";
+    let result = result(text);
+    let run = result.checked().unwrap();
+    let notes = run.report.headline(&run.history).notes;
+    expect![[r#"
+        Lock failed: A and B both held the lock, but the data stayed intact in this run
+        A was paused for 15 s, and its 10 s lease expired. B took the lock before A was done. Without the pause, the holders do not overlap.
+        Retry an aborted transaction, with up to 4 attempts. In the same run, no request then fails.
+        Also, A's update of y ended with an error."#]].assert_eq(&format!("{}\n{}", answer(text), notes[0].english()));
+}
+
+#[test]
 fn a_pass_is_narrow_with_less_than_five_percent_of_the_lease_left() {
     let working = |time| with_rival("kind = 'token-lua'", "starts = '1s'", "").replace("9s", time);
     expect![[r#"

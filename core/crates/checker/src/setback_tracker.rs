@@ -90,12 +90,13 @@ impl<'a> Tracker<'a> {
 
     pub fn setback(&self) -> Option<Setback> {
         let kept_out = self.skipped().or_else(|| self.worst_blockage().map(Setback::Blocked));
+        let failed = (!self.report.failed_requests.is_empty()).then_some(Setback::Failed);
         // A violation of the lock says more than the rejection or the short lease that comes with it.
         if self.report.run_verdict.is_violation() {
-            return kept_out;
+            return kept_out.or(failed.filter(|_| self.report.rejections().is_none()));
         }
         kept_out
-            .or_else(|| (!self.report.failed_requests.is_empty()).then_some(Setback::Failed))
+            .or(failed)
             .or_else(|| unstarted(&self.report.accounting))
             .or_else(|| self.near_misses.first().map(|&(left, client)| Setback::NearMiss { client, left }))
             .or_else(|| LockWait::slowest_poll(&self.waits).map(Setback::SlowPoll))
