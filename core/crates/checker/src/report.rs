@@ -46,7 +46,7 @@ pub struct Report {
     /// Whether a time limit ended the run while an update or a call could still take effect.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub pending_effect: bool,
-    /// Whether the clients changed one value only by conditional updates, which are correct in any order.
+    /// Whether the data survived a failed lock because it gets only conditional updates, which are correct in any order.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub only_conditional_updates: bool,
 }
@@ -114,7 +114,8 @@ fn check_with(mut checker: Checker, history: &History) -> Report {
     let data = DataOutcome::new(history, &verdicts, &corrupting_properties);
     let run_verdict = RunVerdict::new(history, &verdicts, data, &coverage);
     let accounting = checker.accountant().map(|it| it.settlement().accounting.clone()).unwrap_or_default();
-    let only_conditional_updates = has_only_conditional_updates(history, &accounting);
+    let only_conditional_updates =
+        run_verdict == RunVerdict::DataSafe && has_only_conditional_updates(&history.header, &accounting);
     Report {
         run_verdict,
         verdicts,

@@ -6,6 +6,7 @@ mod arithmetic;
 mod cache;
 mod cache_model;
 mod calls;
+mod conditional_updates;
 mod designs;
 mod explanations;
 mod harm;
