@@ -56,7 +56,7 @@ impl<'a> Trace<'a> {
         let calls = self.calls(client, phase, range).rev().take(MAX_SEARCHED);
         let only_side_keys = calls.clone().all(|call| self.is_on_side_key(&call));
         let mut attempt: Vec<Call> = Vec::new();
-        let has_gone_wrong = |call: &Call| call.has_error_reply() || (call.failed != NEVER && self.is_blocked(call));
+        let has_gone_wrong = |call: &Call| call.has_error_reply() || self.has_timed_out_blocked(call);
         for call in calls.filter(|call| only_side_keys || !self.is_on_side_key(call) || has_gone_wrong(call)) {
             let is_listed = attempt
                 .iter()
@@ -141,6 +141,11 @@ impl<'a> Trace<'a> {
     pub fn is_blocked(&self, call: &Call) -> bool {
         self.was_reply_deferred(call)
             && !self.faults(call.sent..call.end()).any(|fault| can_lose_reply(fault.event, call.client))
+    }
+
+    /// Returns whether the client gave up on a command that was [blocked](Self::is_blocked).
+    pub fn has_timed_out_blocked(&self, call: &Call) -> bool {
+        call.failed != NEVER && self.is_blocked(call)
     }
 
     /// Returns whether a command failed with a connection error or a transient error, rather than by silence.

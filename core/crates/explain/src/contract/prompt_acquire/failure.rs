@@ -1,6 +1,6 @@
 //! An acquire that reports failure although the client and the service were healthy.
 
-use locklab_history::{LockEvent, LockFailure, NEVER, Phase, ServiceKind};
+use locklab_history::{LockEvent, LockFailure, Phase, ServiceKind};
 use locklab_i18n::tr;
 
 use super::refusal;
@@ -62,7 +62,7 @@ fn is_unexcused_error(trace: &Trace, acquire: &LockOperation, reason: &LockFailu
 fn is_error(trace: &Trace, reason: &LockFailure, attempt: &[Call]) -> bool {
     match reason {
         LockFailure::Error(_) => true,
-        LockFailure::TimedOut => attempt.iter().any(|call| call.failed != NEVER && trace.is_blocked(call)),
+        LockFailure::TimedOut => attempt.iter().any(|call| trace.has_timed_out_blocked(call)),
         _ => false,
     }
 }
