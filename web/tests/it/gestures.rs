@@ -222,12 +222,12 @@ fn the_code_panel_has_the_program_with_its_read_and_write() {
 fn the_code_panel_keeps_a_steps_lease_and_a_keys_placeholder() {
     let code = |lock: &str, step: &str| {
         let client = |name| format!("{{ name = '{name}', steps = ['{step}', 'read', 'write', 'unlock'] }}");
-        let text =
-            format!("title = 'T'\nlock = {{ kind = 'v3', {lock} }}\nclient = [{}, {}]", client("A"), client("B"));
+        let text = format!("title = 'T'\nlock = {{ {lock} }}\nclient = [{}, {}]", client("A"), client("B"));
         text_of(&render(open("timeline").apply(Action::EditText(text))))
     };
-    assert!(code("ttl = '10s'", "lock ttl=2s").contains("SET lock my_id NX EX 2"));
-    assert!(code("key = 'k:{client}'", "lock").contains("unlock(k:{client})"));
+    assert!(code("kind = 'v3'", "lock ttl=2s").contains("SET lock my_id NX EX 2"));
+    assert!(code("kind = 'watchdog'", "lock', 'extend ttl=2s").contains("extend_lock(ttl = 2s)"));
+    assert!(code("kind = 'v3', key = 'k:{client}'", "lock").contains("unlock(k:{client})"));
 }
 
 /// Draws any edit. Its fault or client may not exist.
