@@ -125,6 +125,33 @@ fn a_lease_that_expires_while_its_release_travels_was_not_left_behind() {
 }
 
 #[test]
+fn only_a_prompt_release_of_the_same_lock_excuses_an_expired_lease() {
+    let other_key = "
+        lock = { kind = 'token-lua', ttl = '3s', keys = ['a', 'b'], timeout = '100ms' }
+        fault = [{ drop = 'request', at = 'A.before-unlock' }]
+        client = [
+            { name = 'A', steps = ['lock b ttl=30s', 'lock a', 'read', 'write', 'unlock a', '8s', 'unlock b'] },
+            { name = 'B', steps = ['lock a', 'unlock a'], starts = '1s' },
+        ]";
+    let late = "
+        lock = { kind = 'token-lua', ttl = '1s' }
+        fault = [{ delay = 'request', at = 'A.before-unlock', by = '60s' }]
+        client = [{ name = 'A', work = '100ms' }, { name = 'B', work = '10ms', starts = '300ms' }]";
+    let far_away = "
+        lock = { kind = 'token-lua', ttl = '10s' }
+        network.latency = '1200ms'
+        resource.kind = 'work'
+        fault = [{ clock = 'C', step = '+1s', at = '10500ms' }]
+        client = [
+            { name = 'A', steps = ['lock', '7650ms', 'unlock'] },
+            { name = 'B', steps = ['lock', '10ms', 'unlock'], starts = '1s' },
+            { name = 'C', steps = ['lock', '1ms', 'unlock'], starts = '100s' },
+        ]";
+    let is_blocked = |text| matches!(setback(text), Some(Setback::Blocked(_)));
+    assert_eq!([other_key, late, far_away].map(is_blocked), [true, true, false]);
+}
+
+#[test]
 fn a_request_that_fails_after_the_lock_has_failed_is_told() {
     let text = "
         lock = { kind = 'token-lua', ttl = '10s' }

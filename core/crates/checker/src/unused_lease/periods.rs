@@ -1,6 +1,6 @@
 //! Records for how long each lease was unused.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId};
@@ -63,8 +63,8 @@ pub(crate) struct UnusedLeases {
     closed: Vec<UnusedLease>,
     /// How each client last left the critical section of each lock.
     exits: BTreeMap<(ClientId, LockId), LeaveReason>,
-    /// The clients with a release in flight, unless a fault has occurred since the release began.
-    releasing: BTreeSet<ClientId>,
+    /// The releases in progress, each with whether a fault that can hinder it has occurred since it began.
+    releases: BTreeMap<(ClientId, LockId), bool>,
 }
 
 impl UnusedLeases {
@@ -79,32 +79,29 @@ impl UnusedLeases {
         match *event {
             EventKind::Client { client, event: ClientEvent::Left { lock, reason, .. } } => {
                 self.exits.insert((client, lock), reason);
-                self.releasing.extend((reason == LeaveReason::Releasing).then_some(client));
+                if reason == LeaveReason::Releasing {
+                    self.releases.insert((client, lock), false);
+                }
             }
-            EventKind::RequestFailed { client, .. }
-            | EventKind::Client {
+            EventKind::Client {
                 client,
-                event: ClientEvent::Lock { event: LockEvent::Released | LockEvent::ReleaseFailed { .. }, .. },
-            } => _ = self.releasing.remove(&client),
+                event: ClientEvent::Lock { lock, event: LockEvent::Released | LockEvent::ReleaseFailed { .. } },
+            } => _ = self.releases.remove(&(client, lock)),
             EventKind::Client { client, event: ClientEvent::Lock { lock, event: LockEvent::AcquireFailed { .. } } } => {
                 self.exits.remove(&(client, lock));
             }
-            EventKind::Fault(_) => self.releasing.clear(),
+            EventKind::RequestFailed { client, .. } => self.hinder_releases(Some(client)),
+            EventKind::Fault(ref fault) => self.hinder_releases(fault.machines().0.client()),
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, by, .. } } => {
                 let Some(period) = self.open.remove(&(lock, grant)) else { return };
                 let is_ended_by_holder = by == Some(period.holder);
                 let is_normal_release = is_ended_by_holder
-                    && self.releasing.contains(&period.holder)
+                    && self.releases.get(&(period.holder, lock)) == Some(&false)
                     && period.follows_last_section(before);
                 self.closed.extend((!is_normal_release).then_some(UnusedLease { is_ended_by_holder, ..period }));
             }
-            // A lease that has expired just before its release arrives would not have ended sooner by that release.
             EventKind::Executed { client: Some(client), phase: Phase::Release, .. } => {
-                let is_prompt = |period: &UnusedLease| period.is_short() || self.releasing.contains(&client);
-                self.closed.retain(|period| {
-                    let has_expired = period.holder == client && !period.is_ended_by_holder;
-                    !(has_expired && is_prompt(period) && period.follows_last_section(before))
-                });
+                self.excuse_expired_leases(before, client)
             }
             _ => {}
         }
@@ -118,6 +115,22 @@ impl UnusedLeases {
         self.closed.extend(self.open.into_values());
         self.closed.sort_by_key(|period| period.from);
         self.closed
+    }
+
+    /// Notes a fault of `victim` or, with `None`, of a server, which can hinder any client.
+    fn hinder_releases(&mut self, victim: Option<ClientId>) {
+        for ((client, _), is_hindered) in &mut self.releases {
+            *is_hindered |= victim.is_none_or(|victim| victim == *client);
+        }
+    }
+
+    /// Forgets the leases that have expired on the way of `client`'s release, which arrives now, unless it is late.
+    fn excuse_expired_leases(&mut self, state: &RunState, client: ClientId) {
+        self.closed.retain(|period| {
+            let release = self.releases.get(&(client, period.lock)).filter(|_| period.holder == client);
+            let is_prompt = release.is_some_and(|is_hindered| !is_hindered || state.now <= period.from + BRIEF_ABSENCE);
+            !(is_prompt && !period.is_ended_by_holder && period.follows_last_section(state))
+        });
     }
 
     /// Notes that `lease` stays as it is now up to `until`.
