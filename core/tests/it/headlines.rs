@@ -151,6 +151,36 @@ fn only_a_prompt_release_of_the_same_lock_excuses_an_expired_lease() {
     assert_eq!([other_key, late, far_away].map(is_blocked), [true, true, false]);
 }
 
+/// A's lease expires in its pause, and B gets in. C waits for `wait`, from 2 s on.
+fn with_impatient_rival(lock: &str, update: &str, wait: &str, more_faults: &str) -> String {
+    format!(
+        "lock = {{ kind = '{lock}', ttl = '10s', timeout = '500ms' }}
+         resource.kind = 'ledger'
+         fault = [{{ pause = 'A', at = 'A.acquired', for = '15s' }}, {more_faults}]
+         client = [
+             {{ name = 'A', steps = ['lock', 'read', '1s', '{update}', 'unlock'] }},
+             {{ name = 'B', steps = ['lock', 'read', '3s', '{update}', 'unlock'], starts = '1s' }},
+             {{ name = 'C', steps = ['lock', 'read', '1s', '{update}', 'unlock'], starts = '2s', wait = '{wait}' }},
+         ]"
+    )
+}
+
+#[test]
+fn no_other_finding_of_a_harmless_run_hides_a_failed_request() {
+    for (lock, update) in [("token-lua", "atomic"), ("fenced", "write")] {
+        for wait in ["5s", "8s", "9s"] {
+            for (fault, failures) in [("", 1), ("{ drop = 'request', at = 'B.before-write' }", 2)] {
+                let result = result(&with_impatient_rival(lock, update, wait, fault));
+                let run = result.checked().unwrap();
+                let notes = run.report.headline(&run.history).notes;
+                let told = ["C gave up waiting for the lock", ", and 1 more request failed"];
+                let note = format!("Also, {}.", told[..failures].concat());
+                assert!(notes.iter().any(|it| it.english() == note), "{lock} {wait}: {notes:?}");
+            }
+        }
+    }
+}
+
 #[test]
 fn a_request_that_fails_after_the_lock_has_failed_is_told() {
     let text = "

@@ -105,20 +105,23 @@ impl Report {
                 _ => self.describe_violation(property, history),
             });
         }
-        let is_harmless = self.harms(&history.header).is_empty();
+        let harms = self.harms(&history.header);
+        let is_harmless = harms.is_empty();
         // Beside harm that it did not cause, a wait that came to an end would only distract.
         let unused =
             unused.filter(|_| is_harmless || blockage.is_some_and(|it| it.wait.outcome != WaitOutcome::Granted));
         problems.extend(rejected.into_iter().chain(unused));
-        if is_harmless {
-            let is_untold = |setback: &Setback| match *setback {
-                Setback::Skipped { is_lock_unused, .. } => !is_lock_unused,
-                Setback::Failed => self.rejections().is_none(),
-                Setback::Blocked(_) | Setback::Unstarted { .. } | Setback::NearMiss { .. } | Setback::SlowPoll(_) => {
-                    true
-                }
-            };
-            problems.extend(run.setback().filter(is_untold).and_then(|it| setback::describe(it, self, history)));
+        let is_untold = |setback: &Setback| match *setback {
+            Setback::Skipped { is_lock_unused, .. } => !is_lock_unused,
+            Setback::Blocked(_) | Setback::Failed => false,
+            Setback::Unstarted { .. } | Setback::NearMiss { .. } | Setback::SlowPoll(_) => true,
+        };
+        let setback = is_harmless.then(|| run.setback()).flatten().filter(is_untold);
+        problems.extend(setback.and_then(|it| setback::describe(it, history)));
+        if harms.iter().all(|harm| *harm == Harm::FailedRequest) {
+            let are_refusals_told = matches!(setback, Some(Setback::Skipped { .. }))
+                || blockage.is_some_and(|it| it.wait.outcome != WaitOutcome::Granted);
+            problems.extend(setback::describe_failures(self, history, are_refusals_told));
         }
         problems
     }

@@ -5,13 +5,13 @@ use locklab_history::time::Rounded;
 use locklab_i18n::tr;
 
 use super::{Finding, defense, violation};
-use crate::{Ending, Rejections, Report, Setback};
+use crate::{Ending, Manner, Property, Rejections, Report, Setback, Violation};
 
-/// Describes a setback, unless it is an unused lease, which has [its own words](super::unused_lease).
-pub(super) fn describe(setback: Setback, report: &Report, history: &History) -> Option<Finding> {
+/// Describes a setback, except for [an unused lease](super::unused_lease) and [failed requests](describe_failures).
+pub(super) fn describe(setback: Setback, history: &History) -> Option<Finding> {
     let name = |client| history.header.client_name(client);
     let (label, clause) = match setback {
-        Setback::Blocked(_) => return None,
+        Setback::Blocked(_) | Setback::Failed => return None,
         Setback::Skipped { skipped, total, holder: Some(holder), .. } => (
             tr!("Runs skipped"),
             tr!("{skipped} of {total} runs found the lock held by {name}", skipped, total, name = name(holder)),
@@ -21,10 +21,6 @@ pub(super) fn describe(setback: Setback, report: &Report, history: &History) -> 
         }
         Setback::Unstarted { count, total } => {
             (tr!("Runs skipped"), tr!("{count} of {total} runs never started", count, total))
-        }
-        Setback::Failed => {
-            let obstacles = report.failed_requests.iter().map(|failure| &failure.obstacle);
-            (tr!("Request not served"), violation::failed_requests(obstacles, &history.header)?)
         }
         Setback::SlowPoll(poll) => (
             tr!("Slow handover"),
@@ -41,6 +37,19 @@ pub(super) fn describe(setback: Setback, report: &Report, history: &History) -> 
         ),
     };
     Some(Finding { label, clause })
+}
+
+/// Describes the requests that a fault made fail, apart from [rejections](describe_rejections).
+///
+/// With `are_refusals_told`, another finding is about the clients that did not get the lock, so they are left out too.
+pub(super) fn describe_failures(report: &Report, history: &History, are_refusals_told: bool) -> Option<Finding> {
+    let is_told = |obstacle: &Violation| {
+        obstacle.manner == Some(Manner::Rejected)
+            || (are_refusals_told && obstacle.lock.is_some())
+            || report.verdict(Property::NoFailedRequest).violations().contains(obstacle)
+    };
+    let untold = report.failed_requests.iter().map(|failure| &failure.obstacle).filter(|it| !is_told(it));
+    Some(Finding { label: tr!("Request not served"), clause: violation::failed_requests(untold, &history.header)? })
 }
 
 /// Says how many operations a guard rejected for good.
