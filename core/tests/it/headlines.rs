@@ -182,6 +182,16 @@ fn no_other_finding_of_a_harmless_run_hides_a_failed_request() {
 }
 
 #[test]
+fn a_fix_for_a_failed_request_tells_of_those_that_a_fault_still_causes() {
+    let text = with_impatient_rival("token-lua", "atomic", "1s", "{ drop = 'request', at = 'B.before-write' }");
+    let result = result(&text);
+    let run = result.checked().unwrap();
+    assert_eq!(run.report.headline(&run.history).notes[0].english(), "Also, B's request timed out.");
+    let fix = "Wait up to 8 s for the lock. Without the faults, no request then fails. With them, 2 still do.";
+    assert_eq!(answer(&text).lines().last(), Some(fix));
+}
+
+#[test]
 fn a_request_that_fails_after_the_lock_has_failed_is_told() {
     let text = "
         lock = { kind = 'token-lua', ttl = '10s' }

@@ -103,7 +103,7 @@ impl CheckedRun {
     fn reason_for_no_fix(&self) -> Option<Text> {
         let is_unsafe =
             self.ending() == Ending::LockViolated && self.report.verdict(Property::MutualExclusion).is_violated();
-        (is_unsafe && self.replay_code.is_some())
+        (is_unsafe && self.replay_code.is_some() && self.report.setback(&self.history).is_none())
             .then(|| tr!("No fix was tested, because this run put no data at stake."))
     }
 

@@ -218,7 +218,14 @@ fn describe_absence(harm: Harm, run: &TrialRun) -> Text {
             tr!("In the same run, the unused lock then stays only until its lease ends.")
         }
         Harm::LeftBehind => tr!("The same run then leaves no lock behind."),
-        Harm::FailedRequest => tr!("In the same run, no request then fails."),
+        Harm::FailedRequest => match run.report.failed_requests.len() as u64 {
+            0 => tr!("In the same run, no request then fails."),
+            n => tr!(
+                "Without the faults, no request then fails. With them, {n} still does."
+                    | "Without the faults, no request then fails. With them, {n} still do.",
+                n
+            ),
+        },
         Harm::HalfDone(_) => tr!("The same run then leaves nothing half done."),
         Harm::MissedRun => tr!("The same run then misses no job."),
         Harm::Waste => tr!("The same run then wastes no work."),

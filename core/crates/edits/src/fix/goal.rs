@@ -92,6 +92,7 @@ impl Goal {
             }
             Goal::Relieve(setback) => {
                 after.report.violated().any(|property| !before.report.verdict(property).is_violated())
+                    || (*setback == Setback::Failed && !after.report.failed_requests.is_empty())
                     || after.report.setback(&after.history).is_some_and(|left| !is_much_smaller(left, *setback))
             }
         };
