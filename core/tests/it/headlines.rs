@@ -192,6 +192,19 @@ fn a_fix_for_a_failed_request_tells_of_those_that_a_fault_still_causes() {
 }
 
 #[test]
+fn a_client_gives_up_behind_the_holder_of_the_lease() {
+    let text = "
+        lock = { kind = 'token-lua', ttl = '10s' }
+        resource.kind = 'ledger'
+        client = [
+            { name = 'A', steps = ['lock', '15s', 'atomic', 'unlock'] },
+            { name = 'B', steps = ['lock', '3s', 'atomic', 'unlock'], starts = '1s' },
+            { name = 'C', steps = ['lock', '1s', 'atomic', 'unlock'], starts = '11s', wait = '1s' },
+        ]";
+    assert!(answer(text).contains("B still held the lock when C gave up"), "{}", answer(text));
+}
+
+#[test]
 fn a_request_that_fails_after_the_lock_has_failed_is_told() {
     let text = "
         lock = { kind = 'token-lua', ttl = '10s' }

@@ -54,13 +54,15 @@ impl<'a> Analysis<'_, 'a> {
             );
             return Some(CauseKind::FailedRequest.at(end, claim));
         }
-        let hold = trace.holds.iter().find(|hold| Some(hold.lock) == violation.lock && hold.contains(end));
-        let unused = trace.leases.during(acquire.lock, end..end + 1).next();
+        let lease = trace.leases.during(acquire.lock, end..end + 1).next();
+        // A client can still be in its critical section when the lease is another's.
+        let holds = trace.holds.iter().filter(|hold| Some(hold.lock) == violation.lock && hold.contains(end));
+        let hold = holds.min_by_key(|hold| lease.is_none_or(|lease| lease.holder != hold.client));
         let error = trace
             .calls(client, Phase::Acquire, acquire.start..end)
             .filter_map(|call| call.reply)
             .rfind(|reply| reply.error_code().is_some());
-        let claim = match (violation.manner?, hold, unused) {
+        let claim = match (violation.manner?, hold, lease) {
             (Manner::TimedOut, None, _) => describe_timeout(name),
             (Manner::Error, ..) => match error {
                 Some(error) => {
