@@ -34,6 +34,11 @@ class Drawing {
     for (const part of this.box.querySelectorAll(".growing")) part.setAttribute("clip-path", `url(#${id})`);
     this.clip = definitions.lastChild.firstChild;
     this.parts = this.box.querySelectorAll("[data-at]");
+    const { dataset, viewBox } = this.box.firstElementChild;
+    for (const measure of ["left", "width"]) {
+      const share = `${(100 * dataset[measure]) / viewBox.baseVal.width}%`;
+      this.box.parentElement.style.setProperty(`--${this.box.className}-${measure}`, share);
+    }
   }
 }
 

@@ -25,6 +25,16 @@ async fn is_on_screen(page: &Page<'_>, selector: &str) -> anyhow::Result<bool> {
     Ok(page.execute(script, vec![selector.into()]).await?.convert()?)
 }
 
+/// Returns by how many pixels the knob of the opening's time slider misses the start and the end of the axis.
+async fn knob_offsets(page: &Page<'_>) -> anyhow::Result<[f64; 2]> {
+    let script =
+        "const svg = [...document.querySelectorAll('story-opening svg[data-left]')].find((it) => it.clientWidth);
+        const xOf = (x) => new DOMPoint(x, 0).matrixTransform(svg.getScreenCTM()).x;
+        const { left, right } = document.querySelector('story-opening .time-slider').getBoundingClientRect();
+        return [left + 8 - xOf(+svg.dataset.left), right - 8 - xOf(+svg.dataset.left + +svg.dataset.width)]";
+    Ok(page.execute(script, vec![]).await?.convert()?)
+}
+
 /// Brings the first question to the bottom of the screen, and waits until its picture has stopped there.
 async fn reach_first_question(page: &Page<'_>) -> anyhow::Result<()> {
     page.element("#no-lock story-run:defined").await?;
@@ -60,6 +70,8 @@ fn the_story_opens_on_the_failure_without_the_module() -> anyhow::Result<()> {
             assert!(is_on_screen(page, ".premise").await? && is_on_screen(page, "story-opening").await?, "{size:?}");
             page.element("story-opening:defined:not(.is-playing, :has(.later))").await?;
             assert!(picture(page, "story-opening").await?.contains(OVERSOLD));
+            let offsets = knob_offsets(page).await?;
+            assert!(offsets.iter().all(|offset| offset.abs() < 2.0), "{size:?}: {offsets:?}");
 
             let slider = page.element(".pause input").await?;
             slider.send_keys(Key::Home).await?;
