@@ -4,9 +4,8 @@ use locklab_history::{EventKind, MessageFault};
 use locklab_scenario::{FaultKind, format_fault_time};
 
 use super::Backend;
-use super::overlap::FaultInForce;
 use super::sink::Sink;
-use super::state::Pending;
+use super::state::{FaultInForce, Pending};
 use super::trigger::Action;
 use super::world::World;
 

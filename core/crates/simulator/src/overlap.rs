@@ -20,17 +20,8 @@ use locklab_scenario::FaultKind;
 
 use super::Backend;
 use super::sink::Sink;
-use super::state::{DisconnectKind, Paused, Pending, Recovery};
+use super::state::{DisconnectKind, FaultInForce, Paused, Pending, Recovery};
 use super::world::World;
-
-/// A fault of the scenario that has begun and not ended.
-#[derive(Clone, Copy, Debug, Hash)]
-pub(super) struct FaultInForce {
-    /// Its index in the plan.
-    pub fault: usize,
-    /// The dependency that it slows down, until a request arrives there.
-    pub awaits_request_to: Option<Machine>,
-}
 
 impl<B: Backend, S: Sink> World<B, S> {
     /// Begins a fault that has a [recovery](World::recovery_from), and schedules its end.

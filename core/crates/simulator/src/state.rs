@@ -150,6 +150,15 @@ impl From<Reply> for ServerReply {
     }
 }
 
+/// A fault of the scenario that has begun and not ended.
+#[derive(Clone, Copy, Debug, Hash)]
+pub(super) struct FaultInForce {
+    /// Its index in the plan.
+    pub fault: usize,
+    /// The dependency that it slows down, until a request arrives there.
+    pub awaits_request_to: Option<Machine>,
+}
+
 /// The end of a fault, or a step of the failover that it caused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Recovery {

@@ -18,11 +18,12 @@ use smallvec::SmallVec;
 
 use super::adversary::state::Adversary;
 use super::data::DataState;
-use super::overlap::FaultInForce;
 use super::plan::Plan;
 use super::queue::{Place, Queue, Rank};
 use super::sink::Sink;
-use super::state::{ClientItem, ClientState, DisconnectKind, NodeState, Paused, Pending, Recovery, Shard};
+use super::state::{
+    ClientItem, ClientState, DisconnectKind, FaultInForce, NodeState, Paused, Pending, Recovery, Shard,
+};
 use super::trigger::{Action, Armed, TriggerMatcher};
 use super::{Backend, DatabaseAction, NodeContext};
 
