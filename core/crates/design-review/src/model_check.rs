@@ -16,6 +16,7 @@ use super::attack::Attack;
 use super::budget::{Effort, STATES_IF_INCOMPLETE};
 use super::judgement::MissedJob;
 use super::test_bed::TestBed;
+use super::trial::Origin;
 use super::trial::{Trial, stagger};
 use super::workload::Workload;
 
@@ -151,7 +152,7 @@ impl ModelCheck<'_> {
             scenario,
             choices: recorded_choices(found.choices.clone()),
             outcome,
-            origin: workload.origin(self.attack.staging(file)),
+            origin: Origin::of_workload(workload, self.attack.staging(file)),
         })
     }
 }

@@ -108,7 +108,7 @@ impl Sweep<'_> {
         for workload in &self.test_bed.workloads {
             for staging in workload.fault_free_variants().into_iter().map(|variant| Staging::Runs(None, variant)) {
                 let scenario = workload.staged(lock, staging);
-                self.add(&workload.run(&scenario, lock)?, workload.origin(staging), &scenario, &[])?;
+                self.add(&workload.run(&scenario, lock)?, Origin::of_workload(workload, staging), &scenario, &[])?;
             }
         }
         self.run_crowds([Crowd::rushes, Crowd::sequences].map(|crowds| crowds(&self.test_bed.design)).concat())
@@ -165,7 +165,8 @@ impl Sweep<'_> {
     /// If the faults delay the holder's update, that run is repeated with a rival that starts correspondingly later.
     fn inject_into(&mut self, run: &WorkloadRun, mut injections: Vec<Vec<Fault>>) -> Result<(), End> {
         let baseline = &run.baseline;
-        let origin = run.workload.origin(Staging::Runs(Some(baseline.setup.cell.failure_mode), baseline.variant));
+        let origin =
+            Origin::of_workload(run.workload, Staging::Runs(Some(baseline.setup.cell.failure_mode), baseline.variant));
         let clients = baseline.scenario.clients.len();
         injections.retain(|faults| faults.iter().flat_map(Fault::clients).all(|id| usize::from(id.0) < clients));
         // The report shows the first run that corrupts data. Start with the faults that come just after the holder's

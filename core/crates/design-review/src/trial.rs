@@ -47,6 +47,12 @@ pub(super) enum Origin {
     },
 }
 
+impl Origin {
+    pub(super) fn of_workload(workload: &Workload, staging: Staging) -> Origin {
+        Origin::Workload { id: workload.id, staging, premise: workload.premise }
+    }
+}
+
 impl Trial {
     /// Returns whether the run has the file's own clients and start times.
     pub(super) fn is_as_written(&self) -> bool {

@@ -25,7 +25,6 @@ use locklab_simulator::planner::Fraction;
 
 use super::judgement::{MissedJob, has_outright_failure, judge};
 use super::test_case::{Premise, Rival, TestCase, TestId, has_one_operation};
-use super::trial::Origin;
 
 /// The time by which the rival's read precedes the holder's update or release.
 const HEAD_START: Span = Span::from_millis(1);
@@ -131,11 +130,6 @@ impl Workload {
                 workload.run(&simplest, &design.lock).is_ok_and(|run| run.harms.is_empty() && !run.rejected);
         }
         Ok(workload)
-    }
-
-    /// Returns the origin of a trial in this workload.
-    pub fn origin(&self, staging: Staging) -> Origin {
-        Origin::Workload { id: self.id, staging, premise: self.premise }
     }
 
     /// Returns the workload with its time limit raised by `extra_time`.
