@@ -109,23 +109,23 @@ fn a_lease_that_expires_while_its_release_travels_was_not_left_behind() {
             if lock == "redlock" { "independent" } else { "single" }
         ))
     };
-    let unrelated_faults = [
+    let harmless_faults = [
         ("token-lua", ""),
         ("token-lua", "{ pause = 'C', at = '3001500us', for = '1s' }"),
+        ("token-lua", "{ crash = 'A', at = 'A.release-sent' }"),
+        ("token-lua", "{ delay = 'request', at = 'A.before-unlock', by = '10ms' }"),
         ("redlock", "{ crash = 'node-1', at = '0s' }"),
     ];
-    for (lock, fault) in unrelated_faults {
+    for (lock, fault) in harmless_faults {
         for starts in ["1s", "3000ms", "3001ms"] {
             let answer = run(lock, starts, fault);
             assert!(answer.starts_with("Near miss: A's lease had only 1 ms left"), "{fault}\n{answer}");
         }
     }
-    let lost = run("token-lua", "1s", "{ drop = 'request', client = 'A', at = '3000500us' }");
-    assert!(lost.starts_with("Lock left behind"), "{lost}");
 }
 
 #[test]
-fn only_a_prompt_release_of_the_same_lock_excuses_an_expired_lease() {
+fn a_lease_is_left_behind_only_for_longer_than_an_unlock_takes() {
     let other_key = "
         lock = { kind = 'token-lua', ttl = '3s', keys = ['a', 'b'], timeout = '100ms' }
         fault = [{ drop = 'request', at = 'A.before-unlock' }]
@@ -148,7 +148,10 @@ fn only_a_prompt_release_of_the_same_lock_excuses_an_expired_lease() {
             { name = 'C', steps = ['lock', '1ms', 'unlock'], starts = '100s' },
         ]";
     let is_blocked = |text| matches!(setback(text), Some(Setback::Blocked(_)));
-    assert_eq!([other_key, late, far_away].map(is_blocked), [true, true, false]);
+    let barely_late = far_away
+        .replace("7650ms", "2s")
+        .replace("clock = 'C', step = '+1s', at = '10500ms'", "delay = 'request', at = 'A.before-unlock', by = '1ms'");
+    assert_eq!([other_key, late, far_away, &barely_late].map(is_blocked), [true, true, false, false]);
 }
 
 /// A's lease expires in its pause, and B gets in. C waits for `wait`, from 2 s on.

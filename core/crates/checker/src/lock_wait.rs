@@ -78,6 +78,11 @@ impl LockWait {
         waits.iter().copied().filter(LockWait::is_slow_poll).max_by_key(|wait| wait.overslept)
     }
 
+    /// Returns the time at which it ended.
+    pub fn until(&self) -> Time {
+        self.since + self.waited
+    }
+
     /// Returns whether the client overslept more than half of the wait, and at least 500 ms.
     pub fn is_slow_poll(&self) -> bool {
         self.overslept >= MIN_OVERSLEPT && self.overslept + self.overslept > self.waited

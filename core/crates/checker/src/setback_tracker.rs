@@ -64,7 +64,7 @@ impl<'a> Tracker<'a> {
             report,
             header: &history.header,
             state: RunState::new(&history.header),
-            blockages: waits.iter().filter_map(|wait| Blockage::of(*wait, &report.unused_leases)).collect(),
+            blockages: Blockage::find_all(history, &waits, &report.unused_leases),
             waits,
             current: BTreeMap::new(),
             operations: BTreeMap::new(),

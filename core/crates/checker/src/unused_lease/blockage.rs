@@ -1,11 +1,19 @@
 //! Finds the clients that an unused lease kept out.
 
-use locklab_history::Header;
+use std::collections::BTreeMap;
+
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
+use locklab_history::{EventKind, Header, History};
 
 use super::{Absence, BRIEF_ABSENCE, UnusedLease};
 use crate::{LockWait, WaitOutcome};
+
+/// An unlock can take two round trips, as `GET` and `DEL` do.
+const MESSAGES_PER_UNLOCK: u64 = 4;
+
+/// A client that gets the lock loses this much by the usual sleep between two attempts anyway.
+const MAX_UNTOLD_DELAY: Span = Span::from_millis(100);
 
 /// A client waited for a lock, or was turned away, behind a lease that nobody was using.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -17,14 +25,23 @@ pub struct Blockage {
 }
 
 impl Blockage {
+    /// Returns the blockages of a run, in the order of their `waits`.
+    pub(crate) fn find_all(history: &History, waits: &[LockWait], leases: &[UnusedLease]) -> Vec<Blockage> {
+        if leases.is_empty() {
+            return Vec::new();
+        }
+        let unlock_time = Span(median_latency(history).0.saturating_mul(MESSAGES_PER_UNLOCK));
+        let notable = Vec::from_iter(leases.iter().copied().filter(|lease| !lease.is_brief(unlock_time)));
+        waits.iter().filter_map(|wait| Blockage::of(*wait, &notable)).collect()
+    }
+
     /// Returns the lease that was in the way of `wait`, if one was.
     ///
     /// For a client that got the lock, that is the lease that it had to outwait for longest. For any other, it is the
     /// one that was there at the end.
-    pub(crate) fn of(wait: LockWait, leases: &[UnusedLease]) -> Option<Blockage> {
-        let end = wait.since + wait.waited;
-        let candidates =
-            leases.iter().filter(|lease| lease.lock == wait.lock && !lease.is_brief() && !lease.is_shared_with_user);
+    fn of(wait: LockWait, leases: &[UnusedLease]) -> Option<Blockage> {
+        let end = wait.until();
+        let candidates = leases.iter().filter(|lease| lease.lock == wait.lock && !lease.is_shared_with_user);
         let blockages = candidates.map(|&lease| Blockage { lease, wait }).filter(|blockage| {
             let UnusedLease { holder, absence, from, until, .. } = blockage.lease;
             // A client does not wait behind its own pause, or behind the lease that it leaves by giving up.
@@ -34,7 +51,7 @@ impl Blockage {
                     WaitOutcome::Granted if absence == Absence::Hangs => {
                         until <= end && blockage.lost_time() > BRIEF_ABSENCE
                     }
-                    WaitOutcome::Granted => until <= end && blockage.lost_time() > Span::ZERO,
+                    WaitOutcome::Granted => until <= end && blockage.lost_time() > MAX_UNTOLD_DELAY,
                     WaitOutcome::Refused | WaitOutcome::Open => from <= end && end < until,
                     WaitOutcome::Failed | WaitOutcome::Interrupted => end < until && blockage.lost_time() > Span::ZERO,
                 }
@@ -44,7 +61,7 @@ impl Blockage {
 
     /// Returns the part of the wait in which the lease was unused.
     pub fn lost_time(&self) -> Span {
-        (self.wait.since + self.wait.waited).min(self.lease.until).since(self.wait.since.max(self.lease.from))
+        self.wait.until().min(self.lease.until).since(self.wait.since.max(self.lease.from))
     }
 
     /// Returns whether the client was turned away from the scheduled run that the holder had done.
@@ -57,9 +74,27 @@ impl Blockage {
 }
 
 impl UnusedLease {
-    fn is_brief(&self) -> bool {
-        self.is_ended_by_holder && self.is_short()
+    /// Returns whether a normal unlock would not have freed the lock much sooner, whatever became of the holder.
+    fn is_brief(&self, unlock_time: Span) -> bool {
+        let delay = if self.is_ended_by_holder { BRIEF_ABSENCE } else { Span::ZERO };
+        self.length().is_some_and(|length| length <= unlock_time + delay)
     }
+}
+
+/// Returns the lower median of the times that the commands of a run took to reach their servers.
+fn median_latency(history: &History) -> Span {
+    let (mut sent, mut latencies) = (BTreeMap::new(), Vec::new());
+    for event in &history.events {
+        match event.kind {
+            EventKind::Sent { client, node, request, .. } => _ = sent.insert((client, node, request), event.at),
+            EventKind::Executed { client: Some(client), node, request: Some(request), .. } => {
+                latencies.extend(sent.remove(&(client, node, request)).map(|at| event.at.since(at)));
+            }
+            _ => {}
+        }
+    }
+    latencies.sort_unstable();
+    latencies.get(latencies.len().saturating_sub(1) / 2).copied().unwrap_or_default()
 }
 
 /// Returns whether `rival` asks for the scheduled run for which `holder` got its lease. A lock that is kept after the

@@ -8,7 +8,7 @@
 //! | `no-lock-left-behind` | is abandoned, and stays for good or costs two scheduled runs |
 //! | `no-leak` | the lock's own commands left behind a holder that neither died nor hangs |
 //! | `orphan_intervals` | is abandoned |
-//! | [`Blockage`] | is unused for any reason, and keeps a client out |
+//! | [`Blockage`] | is unused for any reason, for longer than an unlock takes, and keeps a client out |
 
 mod blockage;
 pub use blockage::Blockage;

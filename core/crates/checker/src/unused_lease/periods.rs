@@ -1,13 +1,13 @@
 //! Records for how long each lease was unused.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId};
-use locklab_history::{ActiveLease, ClientEvent, EventKind, GrantEvent, GrantId, LeaveReason, LockEvent, Mode, Phase};
+use locklab_history::{ActiveLease, ClientEvent, EventKind, GrantEvent, GrantId, LeaveReason, LockEvent, Mode};
 use serde::{Deserialize, Serialize};
 
-use super::{Absence, BRIEF_ABSENCE};
+use super::Absence;
 use crate::RunState;
 use crate::metric::{Interval, push_interval};
 
@@ -41,17 +41,6 @@ impl UnusedLease {
     pub fn length(&self) -> Option<Span> {
         (self.until != Time::NEVER).then(|| self.until.since(self.from))
     }
-
-    /// Returns whether the period is no longer than any client is slow at times.
-    pub(super) fn is_short(&self) -> bool {
-        self.length().is_some_and(|length| length <= BRIEF_ABSENCE)
-    }
-
-    /// Returns whether the holder had finished with the lease, and has entered no critical section since.
-    fn follows_last_section(&self, state: &RunState) -> bool {
-        self.absence == Absence::Finished
-            && state.client(self.holder).is_some_and(|holder| holder.last_section_since() <= Some(self.from))
-    }
 }
 
 /// Collects the [`UnusedLease`]s of a run.
@@ -63,8 +52,8 @@ pub(crate) struct UnusedLeases {
     closed: Vec<UnusedLease>,
     /// How each client last left the critical section of each lock.
     exits: BTreeMap<(ClientId, LockId), LeaveReason>,
-    /// The releases in progress, each with whether a fault that can hinder it has occurred since it began.
-    releases: BTreeMap<(ClientId, LockId), bool>,
+    /// The clients with a release in flight, unless a fault has occurred since the release began.
+    releasing: BTreeSet<ClientId>,
 }
 
 impl UnusedLeases {
@@ -79,29 +68,25 @@ impl UnusedLeases {
         match *event {
             EventKind::Client { client, event: ClientEvent::Left { lock, reason, .. } } => {
                 self.exits.insert((client, lock), reason);
-                if reason == LeaveReason::Releasing {
-                    self.releases.insert((client, lock), false);
-                }
+                self.releasing.extend((reason == LeaveReason::Releasing).then_some(client));
             }
-            EventKind::Client {
+            EventKind::RequestFailed { client, .. }
+            | EventKind::Client {
                 client,
-                event: ClientEvent::Lock { lock, event: LockEvent::Released | LockEvent::ReleaseFailed { .. } },
-            } => _ = self.releases.remove(&(client, lock)),
+                event: ClientEvent::Lock { event: LockEvent::Released | LockEvent::ReleaseFailed { .. }, .. },
+            } => _ = self.releasing.remove(&client),
             EventKind::Client { client, event: ClientEvent::Lock { lock, event: LockEvent::AcquireFailed { .. } } } => {
                 self.exits.remove(&(client, lock));
             }
-            EventKind::RequestFailed { client, .. } => self.hinder_releases(Some(client)),
-            EventKind::Fault(ref fault) => self.hinder_releases(fault.machines().0.client()),
+            EventKind::Fault(_) => self.releasing.clear(),
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, by, .. } } => {
                 let Some(period) = self.open.remove(&(lock, grant)) else { return };
                 let is_ended_by_holder = by == Some(period.holder);
                 let is_normal_release = is_ended_by_holder
-                    && self.releases.get(&(period.holder, lock)) == Some(&false)
-                    && period.follows_last_section(before);
+                    && period.absence == Absence::Finished
+                    && self.releasing.contains(&period.holder)
+                    && before.client(period.holder).is_some_and(|it| it.last_section_since() <= Some(period.from));
                 self.closed.extend((!is_normal_release).then_some(UnusedLease { is_ended_by_holder, ..period }));
-            }
-            EventKind::Executed { client: Some(client), phase: Phase::Release, .. } => {
-                self.excuse_expired_leases(before, client)
             }
             _ => {}
         }
@@ -115,22 +100,6 @@ impl UnusedLeases {
         self.closed.extend(self.open.into_values());
         self.closed.sort_by_key(|period| period.from);
         self.closed
-    }
-
-    /// Notes a fault of `victim` or, with `None`, of a server, which can hinder any client.
-    fn hinder_releases(&mut self, victim: Option<ClientId>) {
-        for ((client, _), is_hindered) in &mut self.releases {
-            *is_hindered |= victim.is_none_or(|victim| victim == *client);
-        }
-    }
-
-    /// Forgets the leases that have expired on the way of `client`'s release, which arrives now, unless it is late.
-    fn excuse_expired_leases(&mut self, state: &RunState, client: ClientId) {
-        self.closed.retain(|period| {
-            let release = self.releases.get(&(client, period.lock)).filter(|_| period.holder == client);
-            let is_prompt = release.is_some_and(|is_hindered| !is_hindered || state.now <= period.from + BRIEF_ABSENCE);
-            !(is_prompt && !period.is_ended_by_holder && period.follows_last_section(state))
-        });
     }
 
     /// Notes that `lease` stays as it is now up to `until`.
