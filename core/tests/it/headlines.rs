@@ -185,6 +185,35 @@ fn no_other_finding_of_a_harmless_run_hides_a_failed_request() {
 }
 
 #[test]
+fn a_client_that_gives_up_is_told_beside_a_rejection_or_a_dead_holder() {
+    let notes = |lock: &str, work: &str, fault: &str| {
+        let result = result(&format!(
+            "lock = {{ kind = '{lock}', ttl = '10s' }}
+             resource.kind = 'ledger'
+             fault = [{fault}]
+             client = [
+                 {{ name = 'A', work = '{work}' }},
+                 {{ name = 'B', work = '3s', starts = '4s' }},
+                 {{ name = 'C', work = '1s', starts = '500ms', wait = '1s' }},
+                 {{ name = 'D', work = '1s', starts = '5s', wait = '1s' }},
+             ]"
+        ));
+        let run = result.checked().unwrap();
+        let headline = run.report.headline(&run.history);
+        let lines = [headline.text()].into_iter().chain(headline.notes);
+        lines.map(|line| line.english().to_owned()).collect::<Vec<_>>().join("\n")
+    };
+    expect![[r#"
+        Request failed: 1 of 4 operations was rejected by the store and never completed
+        Also, C gave up waiting for the lock, and 1 more request failed."#]]
+    .assert_eq(&notes("fenced", "12s", ""));
+    expect![[r#"
+        Lock left behind: B crashed while holding the lock, and D gave up waiting after 1 s
+        Also, C gave up waiting for the lock."#]]
+    .assert_eq(&notes("token-lua", "3s", "{ crash = 'B', at = 'B.acquired' }"));
+}
+
+#[test]
 fn a_fix_for_a_failed_request_tells_of_those_that_a_fault_still_causes() {
     let text = with_impatient_rival("token-lua", "atomic", "1s", "{ drop = 'request', at = 'B.before-write' }");
     let result = result(&text);

@@ -16,7 +16,8 @@ use locklab_i18n::{Text, tr};
 
 use crate::setback_tracker::Tracker;
 use crate::{
-    Absence, Blockage, Completion, DataOutcome, Ending, Harm, Manner, Property, Report, Setback, Situation, WaitOutcome,
+    Absence, Blockage, Completion, DataOutcome, Ending, Harm, Manner, Property, Report, Setback, Situation, Violation,
+    WaitOutcome,
 };
 
 /// A shorter wait for a lock that is in use is not worth a note.
@@ -91,7 +92,7 @@ impl Report {
         let blockage = run.worst_blockage();
         let mut unused = blockage.map(|blockage| unused_lease::describe_blockage(self, history, run, blockage));
         let mut rejected = setback::describe_rejections(self, history);
-        let mut problems = Vec::new();
+        let (mut problems, mut told) = (Vec::new(), Vec::new());
         for property in self.headline_properties(history) {
             let is_about_rejections = match property {
                 Property::NoFailedRequest => {
@@ -102,7 +103,10 @@ impl Report {
             problems.extend(match blockage {
                 _ if is_about_rejections && rejected.is_some() => rejected.take(),
                 Some(blockage) if self.is_told_by(property, &blockage) => unused.take(),
-                _ => self.describe_violation(property, history),
+                _ => {
+                    told.extend(self.verdict(property).violations());
+                    self.describe_violation(property, history)
+                }
             });
         }
         let harms = self.harms(&history.header);
@@ -119,9 +123,12 @@ impl Report {
         let setback = is_harmless.then(|| run.setback()).flatten().filter(is_untold);
         problems.extend(setback.and_then(|it| setback::describe(it, history)));
         if harms.iter().all(|harm| *harm == Harm::FailedRequest) {
-            let are_refusals_told = matches!(setback, Some(Setback::Skipped { .. }))
-                || blockage.is_some_and(|it| it.wait.outcome != WaitOutcome::Granted);
-            problems.extend(setback::describe_failures(self, history, are_refusals_told));
+            let is_told = |obstacle: &Violation| {
+                told.contains(&obstacle)
+                    || (obstacle.lock.is_some() && matches!(setback, Some(Setback::Skipped { .. })))
+                    || blockage.is_some_and(|it| unused_lease::covers(self, history, run, &it, obstacle))
+            };
+            problems.extend(setback::describe_failures(self, history, is_told));
         }
         problems
     }
@@ -145,7 +152,7 @@ impl Report {
                     violations.any(|it| (it.lock, it.grant) == (Some(lease.lock), Some(lease.grant)))
                 }
                 Property::NoFailedRequest | Property::NoOverrun => {
-                    violations.any(|it| it.clients == [wait.client] && it.from == wait.since + wait.waited)
+                    violations.any(|it| it.clients == [wait.client] && it.from == wait.until())
                 }
                 Property::NoStaleWrite => {
                     wait.outcome != WaitOutcome::Granted

@@ -5,7 +5,7 @@ use locklab_history::time::Rounded;
 use locklab_i18n::tr;
 
 use super::{Finding, defense, violation};
-use crate::{Ending, Manner, Property, Rejections, Report, Setback, Violation};
+use crate::{Ending, Manner, Rejections, Report, Setback, Violation};
 
 /// Describes a setback, except for [an unused lease](super::unused_lease) and [failed requests](describe_failures).
 pub(super) fn describe(setback: Setback, history: &History) -> Option<Finding> {
@@ -39,16 +39,14 @@ pub(super) fn describe(setback: Setback, history: &History) -> Option<Finding> {
     Some(Finding { label, clause })
 }
 
-/// Describes the requests that a fault made fail, apart from [rejections](describe_rejections).
-///
-/// With `are_refusals_told`, another finding is about the clients that did not get the lock, so they are left out too.
-pub(super) fn describe_failures(report: &Report, history: &History, are_refusals_told: bool) -> Option<Finding> {
-    let is_told = |obstacle: &Violation| {
-        obstacle.manner == Some(Manner::Rejected)
-            || (are_refusals_told && obstacle.lock.is_some())
-            || report.verdict(Property::NoFailedRequest).violations().contains(obstacle)
-    };
-    let untold = report.failed_requests.iter().map(|failure| &failure.obstacle).filter(|it| !is_told(it));
+/// Describes the failed requests, apart from [rejections](describe_rejections) and those that another finding tells of.
+pub(super) fn describe_failures(
+    report: &Report,
+    history: &History,
+    is_told: impl Fn(&Violation) -> bool,
+) -> Option<Finding> {
+    let obstacles = report.failed_requests.iter().map(|failure| &failure.obstacle);
+    let untold = obstacles.filter(|obstacle| obstacle.manner != Some(Manner::Rejected) && !is_told(obstacle));
     Some(Finding { label: tr!("Request not served"), clause: violation::failed_requests(untold, &history.header)? })
 }
 

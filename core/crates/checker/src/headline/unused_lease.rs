@@ -6,7 +6,7 @@ use locklab_i18n::{Text, tr};
 
 use super::Finding;
 use crate::setback_tracker::Tracker;
-use crate::{Absence, Blockage, LockWait, Property, Report, Setback, UnusedLease, WaitOutcome};
+use crate::{Absence, Blockage, LockWait, Property, Report, Setback, UnusedLease, Violation, WaitOutcome};
 
 /// Returns a line such as "Lock left behind: A finished without unlocking, and B waited 9 s".
 pub(super) fn describe_blockage(report: &Report, history: &History, run: &Tracker, blockage: Blockage) -> Finding {
@@ -16,14 +16,32 @@ pub(super) fn describe_blockage(report: &Report, history: &History, run: &Tracke
         _ if lease.absence == Absence::Hangs => tr!("Holder stalled"),
         _ => tr!("Lock left behind"),
     };
-    let cost = match run.skipped() {
-        _ if lease.absence != Absence::Hangs && has_cost_runs(report, &wait) => report.missed_runs(history),
-        Some(Setback::Skipped { skipped: skipped @ 2.., total, is_lock_unused: true, .. }) => {
-            tr!("{skipped} of {total} runs was skipped" | "{skipped} of {total} runs were skipped", skipped, total)
-        }
-        _ => describe_wait(&blockage, history),
-    };
+    let cost = count_runs(report, history, run, &blockage).unwrap_or_else(|| describe_wait(&blockage, history));
     Finding { label, clause: tr!("{cause}, and {cost}", cause = describe_holder(&lease, &history.header), cost) }
+}
+
+/// Returns whether the line of `blockage` names or counts the request that failed at `obstacle`.
+pub(super) fn covers(
+    report: &Report,
+    history: &History,
+    run: &Tracker,
+    blockage: &Blockage,
+    obstacle: &Violation,
+) -> bool {
+    // With a queue, the obstacle can be a later attempt of that client.
+    let is_named = obstacle.clients == [blockage.wait.client] && blockage.wait.outcome != WaitOutcome::Granted;
+    obstacle.lock.is_some() && (is_named || count_runs(report, history, run, blockage).is_some())
+}
+
+/// Says how many runs the lease has cost, if that says more than one client's wait.
+fn count_runs(report: &Report, history: &History, run: &Tracker, blockage: &Blockage) -> Option<Text> {
+    if blockage.lease.absence != Absence::Hangs && has_cost_runs(report, &blockage.wait) {
+        return Some(report.missed_runs(history));
+    }
+    let Setback::Skipped { skipped: skipped @ 2.., total, is_lock_unused: true, .. } = run.skipped()? else {
+        return None;
+    };
+    Some(tr!("{skipped} of {total} runs was skipped" | "{skipped} of {total} runs were skipped", skipped, total))
 }
 
 /// Returns whether the client did not get the lock, and has missed a run of its job.
