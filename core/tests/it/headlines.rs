@@ -154,6 +154,22 @@ fn a_lease_is_left_behind_only_for_longer_than_an_unlock_takes() {
     assert_eq!([other_key, late, far_away, &barely_late].map(is_blocked), [true, true, false, false]);
 }
 
+#[test]
+fn a_slow_server_does_not_hide_a_lock_that_is_left_behind() {
+    for slowdown in ["at = '0s', by = '700ms'", "at = '20s', by = '3s'"] {
+        let text = format!(
+            "lock = {{ kind = 'token-lua', ttl = '3s' }}
+             fault = [{{ crash = 'A', at = 'A.acquired + 500ms' }}, {{ slow = 'redis', {slowdown} }}]
+             client = [
+                 {{ name = 'A', work = '1s' }},
+                 {{ name = 'B', work = '10ms', starts = '1s', wait = '0s' }},
+                 {{ name = 'C', steps = ['lock', 'unlock'], starts = '20s', runs = 3 }},
+             ]"
+        );
+        assert!(answer(&text).starts_with("Lock left behind: A crashed while holding"), "{}", answer(&text));
+    }
+}
+
 /// A's lease expires in its pause, and B gets in. C waits for `wait`, from 2 s on.
 fn with_impatient_rival(lock: &str, update: &str, wait: &str, more_faults: &str) -> String {
     format!(

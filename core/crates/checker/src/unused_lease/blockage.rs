@@ -9,9 +9,6 @@ use locklab_history::{EventKind, Header, History};
 use super::{Absence, BRIEF_ABSENCE, UnusedLease};
 use crate::{LockWait, WaitOutcome};
 
-/// An unlock can take two round trips, as `GET` and `DEL` do.
-const MESSAGES_PER_UNLOCK: u64 = 4;
-
 /// A client that gets the lock loses this much by the usual sleep between two attempts anyway.
 const MAX_UNTOLD_DELAY: Span = Span::from_millis(100);
 
@@ -30,7 +27,9 @@ impl Blockage {
         if leases.is_empty() {
             return Vec::new();
         }
-        let unlock_time = Span(median_latency(history).0.saturating_mul(MESSAGES_PER_UNLOCK));
+        // An unlock can take two round trips, as `GET` and `DEL` do.
+        let round_trip = shortest_round_trip(history);
+        let unlock_time = round_trip + round_trip;
         let notable = Vec::from_iter(leases.iter().copied().filter(|lease| !lease.is_brief(unlock_time)));
         waits.iter().filter_map(|wait| Blockage::of(*wait, &notable)).collect()
     }
@@ -81,20 +80,20 @@ impl UnusedLease {
     }
 }
 
-/// Returns the lower median of the times that the commands of a run took to reach their servers.
-fn median_latency(history: &History) -> Span {
-    let (mut sent, mut latencies) = (BTreeMap::new(), Vec::new());
-    for event in &history.events {
-        match event.kind {
-            EventKind::Sent { client, node, request, .. } => _ = sent.insert((client, node, request), event.at),
-            EventKind::Executed { client: Some(client), node, request: Some(request), .. } => {
-                latencies.extend(sent.remove(&(client, node, request)).map(|at| event.at.since(at)));
-            }
-            _ => {}
+/// Returns the least time in which a command was answered. An average would grow with faults and blocking commands.
+fn shortest_round_trip(history: &History) -> Span {
+    let mut sent = BTreeMap::new();
+    let round_trips = history.events.iter().filter_map(|event| match event.kind {
+        EventKind::Sent { client, node, request, .. } => {
+            sent.insert((client, node, request), event.at);
+            None
         }
-    }
-    latencies.sort_unstable();
-    latencies.get(latencies.len().saturating_sub(1) / 2).copied().unwrap_or_default()
+        EventKind::Received { client, node, request, .. } => {
+            Some(event.at.since(sent.remove(&(client, node, request))?))
+        }
+        _ => None,
+    });
+    round_trips.min().unwrap_or_default()
 }
 
 /// Returns whether `rival` asks for the scheduled run for which `holder` got its lease. A lock that is kept after the
