@@ -151,7 +151,10 @@ fn a_lease_is_left_behind_only_for_longer_than_an_unlock_takes() {
     let barely_late = far_away
         .replace("7650ms", "2s")
         .replace("clock = 'C', step = '+1s', at = '10500ms'", "delay = 'request', at = 'A.before-unlock', by = '1ms'");
-    assert_eq!([other_key, late, far_away, &barely_late].map(is_blocked), [true, true, false, false]);
+    let slowed = with_rival("kind = 'token-lua'", "starts = '1s'", "{ slow = 'redis', at = '9s', by = '700ms' }")
+        .replace("work = '9s'", "work = '9500ms'");
+    assert_eq!([other_key, late].map(is_blocked), [true; 2]);
+    assert_eq!([far_away, &barely_late, &slowed].map(is_blocked), [false; 3]);
 }
 
 #[test]
@@ -168,6 +171,20 @@ fn a_slow_server_does_not_hide_a_lock_that_is_left_behind() {
         );
         assert!(answer(&text).starts_with("Lock left behind: A crashed while holding"), "{}", answer(&text));
     }
+}
+
+#[test]
+fn a_client_that_dies_in_a_queue_did_not_crash_while_holding_the_lock() {
+    let text = "
+        lock = { kind = 'zookeeper', ttl = '10s' }
+        fault = [{ crash = 'B', at = '1s' }]
+        client = [
+            { name = 'A', work = '2s' },
+            { name = 'B', work = '1s', starts = '100ms' },
+            { name = 'C', work = '1s', starts = '200ms' },
+        ]";
+    let line = "Lock left behind: the lock went to B after its crash, and C waited";
+    assert!(answer(text).starts_with(line), "{}", answer(text));
 }
 
 /// A's lease expires in its pause, and B gets in. C waits for `wait`, from 2 s on.

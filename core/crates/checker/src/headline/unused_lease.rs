@@ -63,6 +63,7 @@ pub(super) fn describe_holder(lease: &UnusedLease, header: &Header) -> Text {
         Absence::Finished => tr!("{name} finished without unlocking", name),
         Absence::GaveUp if lease.exit.is_some() => tr!("{name} gave the lock up as lost without releasing it", name),
         Absence::GaveUp => tr!("{name}'s failed acquire left the lock taken", name),
+        Absence::Died if lease.is_granted_after_crash => tr!("the lock went to {name} after its crash", name),
         Absence::Died => tr!("{name} crashed while holding the lock", name),
         Absence::Hangs if lease.length().is_none() => tr!("{name} hung while holding the lock", name),
         Absence::Hangs => tr!("{name} was paused while holding the lock", name),

@@ -4,10 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId};
-use locklab_history::{ActiveLease, ClientEvent, EventKind, GrantEvent, GrantId, LeaveReason, LockEvent, Mode};
+use locklab_history::{
+    ActiveFault, ActiveLease, ClientEvent, EventKind, GrantEvent, GrantId, LeaveReason, LockEvent, Mode,
+};
 use serde::{Deserialize, Serialize};
 
-use super::Absence;
+use super::{Absence, BRIEF_ABSENCE};
 use crate::RunState;
 use crate::metric::{Interval, push_interval};
 
@@ -26,6 +28,9 @@ pub struct UnusedLease {
     pub absence: Absence,
     /// How the holder had left the critical section, unless its acquire had failed.
     pub exit: Option<LeaveReason>,
+    /// Whether the holder had crashed before the grant, while it was in a queue or its request was on the way.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_granted_after_crash: bool,
     /// The start of the period.
     pub from: Time,
     /// Its end, or [`Time::NEVER`] if the lease stays for good, or stayed until the run was cut off.
@@ -54,6 +59,7 @@ pub(crate) struct UnusedLeases {
     exits: BTreeMap<(ClientId, LockId), LeaveReason>,
     /// The clients with a release in flight, unless a fault has occurred since the release began.
     releasing: BTreeSet<ClientId>,
+    granted_after_crash: BTreeSet<(LockId, GrantId)>,
 }
 
 impl UnusedLeases {
@@ -79,10 +85,17 @@ impl UnusedLeases {
                 self.exits.remove(&(client, lock));
             }
             EventKind::Fault(_) => self.releasing.clear(),
+            EventKind::Grant { lock, event: GrantEvent::Granted { grant, holder, .. } }
+                if before.faults.contains(ActiveFault::Crashed(holder)) =>
+            {
+                self.granted_after_crash.insert((lock, grant));
+            }
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, by, .. } } => {
                 let Some(period) = self.open.remove(&(lock, grant)) else { return };
                 let is_ended_by_holder = by == Some(period.holder);
-                let is_normal_release = is_ended_by_holder
+                // A lease can also expire just before its release arrives.
+                let is_short = period.length().is_some_and(|length| length <= BRIEF_ABSENCE);
+                let is_normal_release = (is_ended_by_holder || is_short)
                     && period.absence == Absence::Finished
                     && self.releasing.contains(&period.holder)
                     && before.client(period.holder).is_some_and(|it| it.last_section_since() <= Some(period.from));
@@ -125,6 +138,7 @@ impl UnusedLeases {
             holder,
             absence,
             exit: self.exits.get(&(holder, lock)).copied(),
+            is_granted_after_crash: self.granted_after_crash.contains(&(lock, grant)),
             from: state.now,
             until,
             is_ended_by_holder: false,
