@@ -55,7 +55,7 @@ fn no_violations_requires_a_complete_run_that_used_the_lock() {
     assert_eq!(check(&run.clone().finish()).run_verdict, RunVerdict::NotTested);
     run.at(0).acquires(A, Some(10_001)).at(1_000).releases(A, 1);
     assert_eq!(check(&run.clone().end(EndReason::EventLimit)).run_verdict, RunVerdict::Unknown);
-    assert_eq!(summary(&run.finish()), "No contention: nothing went wrong, but no two clients competed for the lock");
+    assert_eq!(summary(&run.finish()), "No contention: no two clients competed for the lock");
 }
 
 #[test]

@@ -193,7 +193,7 @@ impl Report {
                 notes.push(tr!("No two clients competed for the lock."));
             } else {
                 label = tr!("No contention");
-                event = Some(tr!("nothing went wrong, but no two clients competed for the lock"));
+                event = Some(tr!("no two clients competed for the lock"));
             }
         }
         if self.metrics.longest_wait >= LONG_WAIT {
