@@ -46,7 +46,7 @@ pub struct Report {
     /// Whether a time limit ended the run while an update or a call could still take effect.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub pending_effect: bool,
-    /// Whether the data survived a failed lock because it gets only conditional updates, which are correct in any order.
+    /// Whether the data survived a failed lock because its conditional updates are correct in any order.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub only_conditional_updates: bool,
 }
