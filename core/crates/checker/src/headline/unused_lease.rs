@@ -10,7 +10,7 @@ use crate::{Absence, Blockage, LockWait, Property, Report, Setback, UnusedLease,
 
 /// Returns a line such as "Lock left behind: A finished without unlocking, and B waited 9 s".
 pub(super) fn describe_blockage(report: &Report, history: &History, run: &Tracker, blockage: Blockage) -> Finding {
-    let Blockage { lease, wait } = blockage;
+    let lease = blockage.lease;
     let label = match report.violation_by(&lease) {
         Some(violation) if violation.property == Property::NoDeadlock => tr!("Lock stuck"),
         _ if lease.absence == Absence::Hangs => tr!("Holder stalled"),
