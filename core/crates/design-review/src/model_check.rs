@@ -16,8 +16,7 @@ use super::attack::Attack;
 use super::budget::{Effort, STATES_IF_INCOMPLETE};
 use super::judgement::MissedJob;
 use super::test_bed::TestBed;
-use super::trial::Origin;
-use super::trial::{Trial, stagger};
+use super::trial::{Origin, Trial, stagger};
 use super::workload::Workload;
 
 /// The states between two checks of the limit.
