@@ -123,10 +123,11 @@ impl Report {
         let setback = is_harmless.then(|| run.setback()).flatten().filter(is_untold);
         problems.extend(setback.and_then(|it| setback::describe(it, history)));
         if harms.iter().all(|harm| *harm == Harm::FailedRequest) {
+            let covers = blockage.map(|it| unused_lease::covers(self, history, run, it));
             let is_told = |obstacle: &Violation| {
                 told.contains(&obstacle)
                     || (obstacle.lock.is_some() && matches!(setback, Some(Setback::Skipped { .. })))
-                    || blockage.is_some_and(|it| unused_lease::covers(self, history, run, &it, obstacle))
+                    || covers.as_ref().is_some_and(|covers| covers(obstacle))
             };
             problems.extend(setback::describe_failures(self, history, is_told));
         }

@@ -20,17 +20,19 @@ pub(super) fn describe_blockage(report: &Report, history: &History, run: &Tracke
     Finding { label, clause: tr!("{cause}, and {cost}", cause = describe_holder(&lease, &history.header), cost) }
 }
 
-/// Returns whether the line of `blockage` names or counts the request that failed at `obstacle`.
+/// Returns the test for whether the line of `blockage` names or counts the request that failed at an obstacle.
 pub(super) fn covers(
     report: &Report,
     history: &History,
     run: &Tracker,
-    blockage: &Blockage,
-    obstacle: &Violation,
-) -> bool {
-    // With a queue, the obstacle can be a later attempt of that client.
-    let is_named = obstacle.clients == [blockage.wait.client] && blockage.wait.outcome != WaitOutcome::Granted;
-    obstacle.lock.is_some() && (is_named || count_runs(report, history, run, blockage).is_some())
+    blockage: Blockage,
+) -> impl Fn(&Violation) -> bool {
+    let (wait, counts_runs) = (blockage.wait, count_runs(report, history, run, &blockage).is_some());
+    move |obstacle| {
+        // With a queue, the obstacle can be a later attempt of that client.
+        let is_named = obstacle.clients == [wait.client] && wait.outcome != WaitOutcome::Granted;
+        obstacle.lock.is_some() && (is_named || counts_runs)
+    }
 }
 
 /// Says how many runs the lease has cost, if that says more than one client's wait.
