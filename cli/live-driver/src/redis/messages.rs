@@ -118,6 +118,14 @@ pub fn refused(server: impl Display, reply: &str) -> LiveError {
     LiveError::refused(server, reply).with_hint(reply_hint(reply))
 }
 
+/// Reports an error reply during a run, of a server that was a master when the run began.
+pub fn refused_in_run(server: impl Display, reply: &str) -> LiveError {
+    match error_code(reply) {
+        "READONLY" | "MASTERDOWN" | "UNBLOCKED" => failed_over(server),
+        _ => refused(server, reply),
+    }
+}
+
 /// Returns whether an error reply is due to the server's state or configuration, and not to the command.
 pub fn is_deployment_error(reply: &str) -> bool {
     reply_hint(reply).is_some()

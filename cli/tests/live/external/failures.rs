@@ -100,6 +100,16 @@ fn demoted_master_ends_the_run() {
     await_failure(run, "the master changed");
 }
 
+/// The refusal of a command comes before the next health check.
+#[test]
+fn demotion_that_a_client_meets_first_ends_the_run_in_the_same_way() {
+    let server = TestRedis::start();
+    let busy = ["--set", "B.starts=0s", "--set", "retry=1ms"];
+    let run = start_long_run(&[&["--redis", &url(server.port())][..], &busy].concat(), &[server.port()]);
+    call::<()>(server.port(), "REPLICAOF 127.0.0.1 1");
+    await_failure(run, "the master changed");
+}
+
 #[test]
 fn sentinel_failover_ends_the_run_and_leaves_no_key() {
     let sentinel = TestSentinel::start();

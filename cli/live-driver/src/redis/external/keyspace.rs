@@ -94,7 +94,7 @@ impl Keyspace {
     /// not become a verdict about the lock.
     pub fn prepare_reply(&self, reply: &mut Reply) -> Result<(), LiveError> {
         match deployment_error(reply) {
-            Some(error) => Err(messages::refused(&self.deployment.seed.endpoint, error)),
+            Some(error) => Err(messages::refused_in_run(&self.deployment.seed.endpoint, error)),
             None => self.namespace.restore(reply),
         }
     }
