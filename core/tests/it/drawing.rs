@@ -12,6 +12,8 @@ use locklab_core::view::svg::{Detail, Options, StyleSheet, axis_of, svg, text_wi
 use locklab_core::view::{self, AxisMode, Diagram, Highlight, Point, Scene, Snapshots};
 use locklab_core::wire::NodeId;
 
+use crate::support;
+
 fn run(name: &str) -> (History, Scene) {
     let spec = RunSpec::new(ScenarioSource::built_in(name).expect("a built-in scenario"));
     let (loaded, lock) = spec.load().expect("a valid scenario");
@@ -321,4 +323,19 @@ fn a_store_shows_its_final_value_and_no_fence_that_may_be_rolled_back() {
     assert!(drawing.contains(">fence 1<") && drawing.contains(">1</text>"));
     let in_transaction = format!("{fenced} ; steps=['lock','begin','read','2s','write','commit','unlock']");
     assert!(!simple_drawing(&in_transaction).contains(">fence 1<"));
+}
+
+#[test]
+fn a_request_from_before_a_restart_is_not_drawn_as_the_new_one_with_its_id() {
+    let text = "
+        title = 'test'
+        lock.kind = 'token-lua'
+        client = [{ name = 'H', work = '1s' }, { name = 'A', work = '1s', starts = '50ms' }]
+        fault = [
+            { delay = 'request', client = 'A', at = '10ms', by = '1020ms' },
+            { crash = 'A', at = '100ms', restart_after = '100ms' },
+        ]";
+    let history = support::run(&support::scenario("test", text), "token-lua").history;
+    let timeline = view::timeline(&view::scene(&history, Vec::new()), Language::English, 200).to_string();
+    assert!(timeline.contains("SET lock A-1 NX PX 10000 → nil") && !timeline.contains("again"), "{timeline}");
 }

@@ -21,7 +21,7 @@ impl Builder<'_> {
         match kind {
             EventKind::Sent { client, node, request, phase, location, command } => {
                 let index = self.begin_command(point, *client, *node, *phase, *location, command);
-                self.exchanges.by_request.insert((*client, *request), index);
+                self.exchanges.record_command(*client, *request, command, index);
                 Element::Exchange(index)
             }
             EventKind::Executed { client: None, node, command, .. } => {
@@ -33,7 +33,7 @@ impl Builder<'_> {
                 self.add_note(LaneOwner::Node(*node), point, Prominence::Low, description)
             }
             EventKind::Executed { client: Some(client), node, request, phase, command, reply } => {
-                let existing = request.and_then(|request| self.exchanges.by_request.get(&(*client, request)).copied());
+                let existing = request.and_then(|request| self.exchanges.take_command(*client, request, command));
                 let index =
                     existing.unwrap_or_else(|| self.begin_command(point, *client, *node, *phase, None, command));
                 if self.targets_resource(index) {
