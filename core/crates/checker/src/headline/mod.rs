@@ -90,37 +90,28 @@ impl Report {
     /// Returns what went wrong, worst first.
     fn problems(&self, history: &History, run: &Tracker) -> Vec<Finding> {
         let blockage = run.worst_blockage();
+        // Each of these two takes the place of a violation that it tells better, or else follows the violations.
         let mut unused = blockage.map(|blockage| unused_lease::describe_blockage(self, history, run, blockage));
         let mut rejected = setback::describe_rejections(self, history);
         let (mut problems, mut told) = (Vec::new(), Vec::new());
         for property in self.headline_properties(history) {
-            let is_about_rejections = match property {
-                Property::NoFailedRequest => {
-                    self.verdict(property).violations().iter().any(|it| it.manner == Some(Manner::Rejected))
-                }
-                _ => matches!(self.ending(), Ending::Guarded | Ending::GuardedInDoubt | Ending::IntactByLuck),
-            };
-            problems.extend(match blockage {
-                _ if is_about_rejections && rejected.is_some() => rejected.take(),
-                Some(blockage) if self.is_told_by(property, &blockage) => unused.take(),
-                _ => {
-                    told.extend(self.verdict(property).violations());
-                    self.describe_violation(property, history)
-                }
-            });
+            if rejected.is_some() && self.is_about_rejections(property) {
+                problems.extend(rejected.take());
+            } else if blockage.is_some_and(|blockage| self.is_told_by(property, &blockage)) {
+                problems.extend(unused.take());
+            } else {
+                told.extend(self.verdict(property).violations());
+                problems.extend(self.describe_violation(property, history));
+            }
         }
+        problems.extend(rejected);
+
         let harms = self.harms(&history.header);
-        let is_harmless = harms.is_empty();
         // Beside harm that it did not cause, a wait that came to an end would only distract.
-        let unused =
-            unused.filter(|_| is_harmless || blockage.is_some_and(|it| it.wait.outcome != WaitOutcome::Granted));
-        problems.extend(rejected.into_iter().chain(unused));
-        let is_untold = |setback: &Setback| match *setback {
-            Setback::Skipped { is_lock_unused, .. } => !is_lock_unused,
-            Setback::Blocked(_) | Setback::Failed => false,
-            Setback::Unstarted { .. } | Setback::NearMiss { .. } | Setback::SlowPoll(_) => true,
-        };
-        let setback = is_harmless.then(|| run.setback()).flatten().filter(is_untold);
+        if harms.is_empty() || blockage.is_some_and(|it| it.wait.outcome != WaitOutcome::Granted) {
+            problems.extend(unused);
+        }
+        let setback = harms.is_empty().then(|| run.setback()).flatten().filter(needs_own_finding);
         problems.extend(setback.and_then(|it| setback::describe(it, history)));
         if harms.iter().all(|harm| *harm == Harm::FailedRequest) {
             let covers = blockage.map(|it| unused_lease::covers(self, history, run, it));
@@ -132,6 +123,16 @@ impl Report {
             problems.extend(setback::describe_failures(self, history, is_told));
         }
         problems
+    }
+
+    /// Returns whether the work that the store rejected says more than the violation of `property`.
+    fn is_about_rejections(&self, property: Property) -> bool {
+        match property {
+            Property::NoFailedRequest => {
+                self.verdict(property).violations().iter().any(|it| it.manner == Some(Manner::Rejected))
+            }
+            _ => matches!(self.ending(), Ending::Guarded | Ending::GuardedInDoubt | Ending::IntactByLuck),
+        }
     }
 
     /// Returns the properties that did harm, worst first, or else the worst one that was violated.
@@ -229,5 +230,14 @@ impl Report {
         let mut violated: Vec<Property> = self.violated().collect();
         violated.sort_by_key(|property| property.rank());
         violated.into_iter()
+    }
+}
+
+/// Returns whether `setback` is neither an unused lease nor a failed request, which have their findings already.
+fn needs_own_finding(setback: &Setback) -> bool {
+    match *setback {
+        Setback::Skipped { is_lock_unused, .. } => !is_lock_unused,
+        Setback::Blocked(_) | Setback::Failed => false,
+        Setback::Unstarted { .. } | Setback::NearMiss { .. } | Setback::SlowPoll(_) => true,
     }
 }
