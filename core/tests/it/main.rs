@@ -71,6 +71,7 @@ mod stores;
 mod support;
 mod topology;
 mod unsupported;
+mod unused_locks;
 mod web_reports;
 
 /// The CLI's allocator. The searches in these tests spend a fifth of their time in the system's.

@@ -61,6 +61,7 @@ mod run_verdict;
 mod setback;
 mod setback_tracker;
 mod state;
+mod transit;
 mod unjudged;
 mod unknown_name;
 mod unused_lease;

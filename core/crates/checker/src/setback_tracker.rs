@@ -64,7 +64,7 @@ impl<'a> Tracker<'a> {
             report,
             header: &history.header,
             state: RunState::new(&history.header),
-            blockages: Blockage::find_all(history, &waits, &report.unused_leases),
+            blockages: Blockage::find_all(&waits, &report.unused_leases),
             waits,
             current: BTreeMap::new(),
             operations: BTreeMap::new(),

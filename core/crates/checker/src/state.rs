@@ -444,11 +444,6 @@ impl LockState {
 }
 
 impl ClientState {
-    /// Returns the start of the critical section that the client left last.
-    pub(crate) fn last_section_since(&self) -> Option<Time> {
-        self.past_sections.last().map(|section| section.since)
-    }
-
     /// Returns whether the client is still in the run in which it got `lease`.
     pub(crate) fn is_in_run_of(&self, lease: &ActiveLease) -> bool {
         !self.exited && self.started_at <= lease.since

@@ -1,10 +1,8 @@
 //! Finds the clients that an unused lease kept out.
 
-use std::collections::BTreeMap;
-
+use locklab_history::Header;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
-use locklab_history::{EventKind, Header, History};
 
 use super::{Absence, BRIEF_ABSENCE, UnusedLease};
 use crate::{LockWait, WaitOutcome};
@@ -23,15 +21,8 @@ pub struct Blockage {
 
 impl Blockage {
     /// Returns the blockages of a run, in the order of their `waits`.
-    pub(crate) fn find_all(history: &History, waits: &[LockWait], leases: &[UnusedLease]) -> Vec<Blockage> {
-        if leases.is_empty() {
-            return Vec::new();
-        }
-        // An unlock can take two round trips, as `GET` and `DEL` do.
-        let round_trip = shortest_round_trip(history);
-        let unlock_time = round_trip + round_trip;
-        let notable = Vec::from_iter(leases.iter().copied().filter(|lease| !lease.is_brief(unlock_time)));
-        waits.iter().filter_map(|wait| Blockage::of(*wait, &notable)).collect()
+    pub(crate) fn find_all(waits: &[LockWait], leases: &[UnusedLease]) -> Vec<Blockage> {
+        waits.iter().filter_map(|wait| Blockage::of(*wait, leases)).collect()
     }
 
     /// Returns the lease that was in the way of `wait`, if one was.
@@ -70,30 +61,6 @@ impl Blockage {
         (lease.absence, wait.outcome) == (Absence::Finished, WaitOutcome::Refused)
             && is_same_run(period_of, (lease.holder, lease.granted_at), (wait.client, wait.since))
     }
-}
-
-impl UnusedLease {
-    /// Returns whether a normal unlock would not have freed the lock much sooner, whatever became of the holder.
-    fn is_brief(&self, unlock_time: Span) -> bool {
-        let delay = if self.is_ended_by_holder { BRIEF_ABSENCE } else { Span::ZERO };
-        self.length().is_some_and(|length| length <= unlock_time + delay)
-    }
-}
-
-/// Returns the least time in which a command was answered. An average would grow with faults and blocking commands.
-fn shortest_round_trip(history: &History) -> Span {
-    let mut sent = BTreeMap::new();
-    let round_trips = history.events.iter().filter_map(|event| match event.kind {
-        EventKind::Sent { client, node, request, .. } => {
-            sent.insert((client, node, request), event.at);
-            None
-        }
-        EventKind::Received { client, node, request, .. } => {
-            Some(event.at.since(sent.remove(&(client, node, request))?))
-        }
-        _ => None,
-    });
-    round_trips.min().unwrap_or_default()
 }
 
 /// Returns whether `rival` asks for the scheduled run for which `holder` got its lease. A lock that is kept after the

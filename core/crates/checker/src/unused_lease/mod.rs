@@ -8,7 +8,9 @@
 //! | `no-lock-left-behind` | is abandoned, and stays for good or costs two scheduled runs |
 //! | `no-leak` | the lock's own commands left behind a holder that neither died nor hangs |
 //! | `orphan_intervals` | is abandoned |
-//! | [`Blockage`] | is unused for any reason, for longer than an unlock takes, and keeps a client out |
+//! | [`Blockage`] | is unused for any reason, and keeps a client out |
+//!
+//! The last two ignore a holder that is soon back, and a [`release`] that is on time.
 
 mod blockage;
 pub use blockage::Blockage;
@@ -21,13 +23,15 @@ mod periods;
 pub use periods::UnusedLease;
 pub(crate) use periods::{UnusedLeases, abandoned_intervals};
 
+mod release;
+
 use locklab_history::ActiveLease;
 use locklab_history::time::Span;
 use serde::{Deserialize, Serialize};
 
 use crate::{Property, Report, RunState, Violation};
 
-/// A holder that is back within this time was only a little slow, as any client is at times.
+/// A holder or a release that is no later than this was only a little slow, as any is at times.
 const BRIEF_ABSENCE: Span = Span::from_secs(1);
 
 /// Why a holder does not use its lease. Unless it only hangs, it has *abandoned* the lease.

@@ -5,10 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{
-    ActiveFault, ActiveLease, ClientEvent, EventKind, GrantEvent, GrantId, LeaveReason, LockEvent, Mode,
+    ActiveFault, ActiveLease, ClientEvent, EventKind, GrantEvent, GrantId, History, LeaveReason, LockEvent,
+    Mode,
 };
 use serde::{Deserialize, Serialize};
 
+use super::release::Releases;
 use super::{Absence, BRIEF_ABSENCE};
 use crate::RunState;
 use crate::metric::{Interval, push_interval};
@@ -46,19 +48,23 @@ impl UnusedLease {
     pub fn length(&self) -> Option<Span> {
         (self.until != Time::NEVER).then(|| self.until.since(self.from))
     }
+
+    /// Returns whether the holder was soon back, or its release was about on time.
+    fn is_brief(&self, releases: &Releases) -> bool {
+        let absence = self.length().filter(|_| self.is_ended_by_holder);
+        absence.into_iter().chain(releases.lateness(self)).any(|delay| delay <= BRIEF_ABSENCE)
+    }
 }
 
 /// Collects the [`UnusedLease`]s of a run.
 ///
-/// Every lease is unused while its release travels to the server. That does not count, unless a fault intervenes.
+/// Every lease is unused while its release travels to the server. That does not count, nor does a brief absence.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct UnusedLeases {
     open: BTreeMap<(LockId, GrantId), UnusedLease>,
     closed: Vec<UnusedLease>,
     /// How each client last left the critical section of each lock.
     exits: BTreeMap<(ClientId, LockId), LeaveReason>,
-    /// The clients with a release in flight, unless a fault has occurred since the release began.
-    releasing: BTreeSet<ClientId>,
     granted_after_crash: BTreeSet<(LockId, GrantId)>,
 }
 
@@ -74,17 +80,10 @@ impl UnusedLeases {
         match *event {
             EventKind::Client { client, event: ClientEvent::Left { lock, reason, .. } } => {
                 self.exits.insert((client, lock), reason);
-                self.releasing.extend((reason == LeaveReason::Releasing).then_some(client));
             }
-            EventKind::RequestFailed { client, .. }
-            | EventKind::Client {
-                client,
-                event: ClientEvent::Lock { event: LockEvent::Released | LockEvent::ReleaseFailed { .. }, .. },
-            } => _ = self.releasing.remove(&client),
             EventKind::Client { client, event: ClientEvent::Lock { lock, event: LockEvent::AcquireFailed { .. } } } => {
                 self.exits.remove(&(client, lock));
             }
-            EventKind::Fault(_) => self.releasing.clear(),
             EventKind::Grant { lock, event: GrantEvent::Granted { grant, holder, .. } }
                 if before.faults.contains(ActiveFault::Crashed(holder)) =>
             {
@@ -92,25 +91,22 @@ impl UnusedLeases {
             }
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, by, .. } } => {
                 let Some(period) = self.open.remove(&(lock, grant)) else { return };
-                let is_ended_by_holder = by == Some(period.holder);
-                // A lease can also expire just before its release arrives.
-                let is_short = period.length().is_some_and(|length| length <= BRIEF_ABSENCE);
-                let is_normal_release = (is_ended_by_holder || is_short)
-                    && period.absence == Absence::Finished
-                    && self.releasing.contains(&period.holder)
-                    && before.client(period.holder).is_some_and(|it| it.last_section_since() <= Some(period.from));
-                self.closed.extend((!is_normal_release).then_some(UnusedLease { is_ended_by_holder, ..period }));
+                self.closed.push(UnusedLease { is_ended_by_holder: by == Some(period.holder), ..period });
             }
             _ => {}
         }
     }
 
     /// Returns the periods in the order of their starts. A lease that is still unused counts until it expires.
-    pub fn finish(mut self, state: &RunState) -> Vec<UnusedLease> {
+    pub fn finish(mut self, state: &RunState, history: &History) -> Vec<UnusedLease> {
         for lease in state.leases.iter().filter(|lease| lease.is_valid(state.now)) {
             self.extend(state, lease, if state.is_cut_off() { Time::NEVER } else { lease.expiry() });
         }
         self.closed.extend(self.open.into_values());
+        if !self.closed.is_empty() {
+            let releases = Releases::of(history);
+            self.closed.retain(|period| !period.is_brief(&releases));
+        }
         self.closed.sort_by_key(|period| period.from);
         self.closed
     }

@@ -1,0 +1,84 @@
+//! The messages of acquires and releases that are on their way.
+
+use locklab_history::wire::{ClientId, NodeId, RequestId};
+use locklab_history::{EventKind, FaultEvent, LossReason, Phase};
+use smallvec::SmallVec;
+
+/// Identifies a request and its reply.
+pub(crate) type Route = (ClientId, NodeId, RequestId);
+
+/// The messages that have been sent, and have neither arrived nor been lost.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Transit(SmallVec<[Message; 2]>);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Message {
+    pub route: Route,
+    pub phase: Phase,
+    pub leg: Leg,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Leg {
+    Request,
+    /// The client has stopped waiting, so the request gets no reply.
+    AbandonedRequest,
+    /// This includes the time for which the server blocks the command.
+    Reply,
+}
+
+impl Transit {
+    /// Applies an event. If it is the arrival of a message, returns that message's route.
+    pub fn step(&mut self, event: &EventKind) -> Option<Route> {
+        match *event {
+            EventKind::Sent { client, node, request, phase: phase @ (Phase::Acquire | Phase::Release), .. } => {
+                self.remove((client, node, request));
+                self.0.push(Message { route: (client, node, request), phase, leg: Leg::Request });
+            }
+            EventKind::Executed { client: Some(client), node, request: Some(request), phase, .. } => {
+                // A duplicate can be executed while the reply to the original travels.
+                let route = (client, node, request);
+                let message = self.find(route).filter(|message| message.phase == phase && message.leg != Leg::Reply)?;
+                self.remove(route);
+                self.0.extend((message.leg == Leg::Request).then_some(Message { leg: Leg::Reply, ..message }));
+                return Some(route);
+            }
+            EventKind::Received { client, node, request, phase, .. } => {
+                let message = self.find((client, node, request)).filter(|message| message.phase == phase)?;
+                self.remove(message.route);
+                return Some(message.route);
+            }
+            EventKind::RequestFailed { client, node, request, reason } => match reason {
+                LossReason::TimedOut | LossReason::Cancelled => self.abandon(|route| route == (client, node, request)),
+                LossReason::RequestLost | LossReason::ReplyLost | LossReason::Disconnected => {
+                    self.remove((client, node, request));
+                }
+            },
+            EventKind::Fault(FaultEvent::Crashed { client }) => self.abandon(|(sender, ..)| sender == client),
+            EventKind::Fault(FaultEvent::Down { node }) => {
+                self.0.retain(|Message { route: (_, to, _), leg, .. }| *to != node || *leg == Leg::Reply);
+            }
+            _ => {}
+        }
+        None
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = Message> {
+        self.0.iter().copied()
+    }
+
+    pub fn find(&self, route: Route) -> Option<Message> {
+        self.iter().find(|message| message.route == route)
+    }
+
+    fn remove(&mut self, route: Route) {
+        self.0.retain(|message| message.route != route);
+    }
+
+    /// Notes that nobody waits for the replies on some routes any more.
+    fn abandon(&mut self, is_abandoned: impl Fn(Route) -> bool) {
+        self.0.retain(|message| !is_abandoned(message.route) || message.leg != Leg::Reply);
+        let requests = self.0.iter_mut().filter(|message| is_abandoned(message.route));
+        requests.for_each(|request| request.leg = Leg::AbandonedRequest);
+    }
+}

@@ -1,0 +1,207 @@
+//! Tells a lease that is being released from one that has been left behind.
+//!
+//! Every lease is unused while its release travels, however long the network and the server take for that. So a release
+//! is *late* only by the time in which none of its messages is moving: because a fault holds it up, because it is lost,
+//! or because the client sends nothing. Here the unlock has taken 5 s, and is 2 s late:
+//!
+//! ```text
+//! GET ────1 s────▶ reply ────1 s────▶ DEL ────1 s────┄┄┄┄ delayed by 2 s ┄┄┄┄▶
+//! ```
+
+use std::collections::BTreeMap;
+
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::{ClientId, LockId, NodeId};
+use locklab_history::{
+    ActiveFault, ActiveFaults, ClientEvent, EndReason, Event, EventKind, FaultEvent, History, LockEvent, Machine,
+    MessageFault, Phase,
+};
+
+use super::UnusedLease;
+use crate::transit::{Leg, Message, Route, Transit};
+
+/// The releases of a run, by client and lock. Each list is in the order of their starts.
+#[derive(Default)]
+pub(super) struct Releases {
+    all: BTreeMap<(ClientId, LockId), Vec<Release>>,
+    /// The end of the history.
+    end: Time,
+}
+
+/// An unlock, or the cleanup after a failed acquire.
+struct Release {
+    since: Time,
+    /// Its requests and replies that have arrived, in that order.
+    trips: Vec<Trip>,
+}
+
+/// The way of one message.
+struct Trip {
+    sent_at: Time,
+    arrived_at: Time,
+    /// The part of it that faults have added.
+    held_up: Span,
+}
+
+impl Releases {
+    pub fn of(history: &History) -> Releases {
+        let mut tracker = Tracker {
+            releases: Releases::default(),
+            transit: Transit::default(),
+            open: BTreeMap::new(),
+            releasing: BTreeMap::new(),
+            faults: ActiveFaults::new(&history.header),
+            slowdowns: BTreeMap::new(),
+            delays: BTreeMap::new(),
+        };
+        for event in &history.events {
+            tracker.advance(event.at);
+            tracker.record(event);
+        }
+        tracker.releases
+    }
+
+    /// Returns how late the holder's release was when it caught up with the end of `period`. Returns `None` if it never
+    /// did: there was no release, it was lost, or the lease has outlived it.
+    pub fn lateness(&self, period: &UnusedLease) -> Option<Span> {
+        let until = period.until.min(self.end);
+        let releases = self.all.get(&(period.holder, period.lock))?;
+        let release = releases[..releases.partition_point(|release| release.since <= until)].last()?;
+        let last = release.trips.iter().find(|trip| trip.arrived_at >= until && release.since >= period.granted_at)?;
+        let mut moving =
+            Vec::from_iter(release.trips.iter().map(|trip| (trip.sent_at, trip.sent_at + trip.moving_time())));
+        moving.sort();
+        let (mut lateness, mut reached) = (Span::ZERO, period.from);
+        for (from, until) in moving {
+            lateness += from.min(last.arrived_at).since(reached);
+            reached = reached.max(until);
+        }
+        Some(lateness + last.arrived_at.since(reached))
+    }
+}
+
+impl Trip {
+    fn moving_time(&self) -> Span {
+        self.arrived_at.since(self.sent_at + self.held_up)
+    }
+}
+
+/// What is known of a message of a release that is on its way.
+#[derive(Clone, Copy)]
+struct OpenTrip {
+    lock: LockId,
+    /// The position of its release in [`Releases::all`].
+    release: usize,
+    sent_at: Time,
+    held_up: Span,
+}
+
+struct Tracker {
+    releases: Releases,
+    transit: Transit,
+    open: BTreeMap<Route, OpenTrip>,
+    /// The lock that each client began to release last, unless it has begun an acquire since.
+    releasing: BTreeMap<ClientId, LockId>,
+    faults: ActiveFaults,
+    slowdowns: BTreeMap<NodeId, Span>,
+    /// The end of the latest delay of a request on each link. On a connection, later requests wait behind it.
+    delays: BTreeMap<(ClientId, NodeId), Time>,
+}
+
+impl Tracker {
+    fn now(&self) -> Time {
+        self.releases.end
+    }
+
+    fn advance(&mut self, to: Time) {
+        let elapsed = to.since(self.now());
+        for Message { route: route @ (client, node, _), leg, .. } in self.transit.iter() {
+            if self.faults.contains(ActiveFault::partition(Machine::Client(client), Machine::Node(node)))
+                || (leg == Leg::Reply && self.faults.contains(ActiveFault::Paused(client)))
+            {
+                self.open.entry(route).and_modify(|trip| trip.held_up += elapsed);
+            }
+        }
+        self.releases.end = self.now().max(to);
+    }
+
+    fn record(&mut self, event: &Event) {
+        if let Some(route) = self.transit.step(&event.kind) {
+            self.arrive(route);
+        }
+        match event.kind {
+            EventKind::Client { client, event: ClientEvent::Lock { lock, ref event } } => match event {
+                LockEvent::Releasing | LockEvent::AcquireFailed { .. } => self.begin_release(client, lock),
+                LockEvent::Acquiring => _ = self.releasing.remove(&client),
+                _ => {}
+            },
+            EventKind::Sent { client, node, request, phase, .. } => self.send((client, node, request), phase),
+            EventKind::Fault(ref fault) => self.record_fault(fault),
+            EventKind::End(EndReason::TimeLimit | EndReason::EventLimit) => self.cut_off(),
+            _ => {}
+        }
+        self.open.retain(|route, _| self.transit.find(*route).is_some());
+        self.faults.step(event);
+    }
+
+    fn record_fault(&mut self, fault: &FaultEvent) {
+        match *fault {
+            FaultEvent::Request { client, to: Machine::Node(node), request, fault: MessageFault::Delayed(by) } => {
+                self.delays.insert((client, node), self.now() + by);
+                self.hold_up((client, node, request), by);
+            }
+            FaultEvent::Reply { client, to: Machine::Node(node), request, fault: MessageFault::Delayed(by) } => {
+                self.hold_up((client, node, request), by);
+            }
+            // A server that is slow for all clients is only farther away. A request is held up once the others are not.
+            FaultEvent::Slowed { machine: Machine::Node(node), by } => {
+                let relief = self.slowdowns.insert(node, by).unwrap_or_default() - by;
+                for Message { route: route @ (_, to, _), leg, .. } in Vec::from_iter(self.transit.iter()) {
+                    if to == node && leg != Leg::Reply {
+                        self.hold_up(route, relief);
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn hold_up(&mut self, route: Route, by: Span) {
+        self.open.entry(route).and_modify(|trip| trip.held_up += by);
+    }
+
+    fn begin_release(&mut self, client: ClientId, lock: LockId) {
+        let release = Release { since: self.now(), trips: Vec::new() };
+        self.releases.all.entry((client, lock)).or_default().push(release);
+        self.releasing.insert(client, lock);
+    }
+
+    fn send(&mut self, route @ (client, ..): Route, phase: Phase) {
+        // A restarted client uses the same ids again.
+        self.open.remove(&route);
+        let Some(&lock) = self.releasing.get(&client).filter(|_| phase == Phase::Release) else { return };
+        let release = self.releases.all[&(client, lock)].len() - 1;
+        self.open.insert(route, OpenTrip { lock, release, sent_at: self.now(), held_up: Span::ZERO });
+    }
+
+    /// Ends the trip of a message. After a request, that of the reply begins.
+    fn arrive(&mut self, route @ (client, node, _): Route) {
+        let Some(trip @ OpenTrip { lock, release, sent_at, held_up }) = self.open.remove(&route) else { return };
+        let now = self.now();
+        let not_overtaken = self.delays.get(&(client, node)).filter(|end| **end <= now);
+        let held_up = not_overtaken.map_or(held_up, |end| held_up.max(end.since(sent_at)));
+        let releases = self.releases.all.entry((client, lock)).or_default();
+        releases[release].trips.push(Trip { sent_at, arrived_at: now, held_up });
+        self.open.insert(route, OpenTrip { sent_at: now, held_up: Span::ZERO, ..trip });
+    }
+
+    /// Ends the trips that the end of the run interrupts. Nothing suggests that an undisturbed message would be late.
+    fn cut_off(&mut self) {
+        self.open.retain(|&(client, node, _), trip| {
+            trip.held_up == Span::ZERO && self.delays.get(&(client, node)).is_none_or(|end| *end <= trip.sent_at)
+        });
+        for route in Vec::from_iter(self.open.keys().copied()) {
+            self.arrive(route);
+        }
+    }
+}

@@ -1,0 +1,148 @@
+//! Tests "Lock left behind" by experiment: the same design runs with and without a fault.
+
+use locklab_core::api::{self, RunSpec, ScenarioSource};
+use locklab_core::checker::{self, Blockage, LockWait, WaitOutcome};
+use locklab_core::history::{EventKind, GrantEvent, GrantId, History};
+use locklab_core::time::{Span, Time};
+use locklab_core::wire::ClientId;
+use proptest::prelude::*;
+use proptest::sample::select;
+use proptest::test_runner::RngSeed;
+
+use crate::headlines::answer;
+
+/// A takes a 10 s lease, and B asks for it later. All times are in milliseconds.
+#[derive(Clone, Debug)]
+struct Design {
+    lock: &'static str,
+    /// Between A and the servers, one way.
+    latency: u64,
+    /// How slow the servers are for everybody, all the time.
+    slowdown: u64,
+    work: u64,
+    rival_starts: u64,
+    rival_wait: &'static str,
+}
+
+fn designs() -> impl Strategy<Value = Design> {
+    let locks = select(&["token-lua", "get-then-del", "redis-py", "redlock"][..]);
+    let distances = (select(&[0, 1, 40, 400, 1500][..]), select(&[0, 0, 30, 1200][..]));
+    // The unlock begins shortly before the lease ends, or long before.
+    let left = prop_oneof![1..5_u64, 1..2000_u64, 2000..6000_u64];
+    let rivals = (prop_oneof![Just(None), (0..10_000_u64).prop_map(Some)], select(&["0s", "1m"][..]));
+    (locks, distances, left, rivals).prop_map(|(lock, (latency, slowdown), left, (asks, rival_wait))| {
+        // Redlock's timeout for one node allows no such distances.
+        let (latency, slowdown) = if lock == "redlock" { (latency.min(1), 0) } else { (latency, slowdown) };
+        let rival_starts = latency + 1 + asks.unwrap_or(9_999 - left / 2);
+        Design { lock, latency, slowdown, work: 10_000 - left - latency, rival_starts, rival_wait }
+    })
+}
+
+impl Design {
+    fn run(&self, fault: &str) -> History {
+        let Design { lock, latency, slowdown, work, rival_starts, rival_wait } = self;
+        let network = match *lock {
+            "redlock" => format!("network.latency = '{latency}ms'\nservers.redis = 'independent'"),
+            _ => format!("network.link = [{{ between = ['A', 'redis'], latency = '{latency}ms' }}]"),
+        };
+        let slow = (*slowdown > 0).then(|| format!("{{ slow = 'redis', at = '0s', by = '{slowdown}ms' }},"));
+        let text = format!(
+            "title = 'test'
+             lock = {{ kind = '{lock}', ttl = '10s' }}
+             resource.kind = 'work'
+             {network}
+             fault = [{} {fault}]
+             client = [
+                 {{ name = 'A', steps = ['lock', '{work}ms', 'unlock'] }},
+                 {{ name = 'B', steps = ['lock', '1ms', 'unlock'], starts = '{rival_starts}ms', wait = '{rival_wait}' }},
+                 {{ name = 'C', steps = ['20s'] }},
+             ]",
+            slow.unwrap_or_default()
+        );
+        let result = api::run(&RunSpec::new(ScenarioSource::new("test", &text))).unwrap();
+        result.checked().unwrap().history.clone()
+    }
+}
+
+fn blockage(history: &History) -> Option<Blockage> {
+    checker::check(history).blockage(history)
+}
+
+fn end_of_first_lease(history: &History) -> Time {
+    let is_end =
+        |kind: &EventKind| matches!(kind, EventKind::Grant { event: GrantEvent::Ended { grant: GrantId(1), .. }, .. });
+    history.events.iter().find(|event| is_end(&event.kind)).map_or(Time::NEVER, |event| event.at)
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::with_cases(64) })]
+
+    #[test]
+    fn an_unlock_that_is_on_time_leaves_no_lock_behind_however_long_it_travels(
+        design in designs(),
+        fault in select(&[
+            "",
+            "{ pause = 'C', at = 'A.release-sent', for = '5s' }",
+            "{ delay = 'request', at = 'A.before-unlock', by = '1ms' }",
+            "{ delay = 'request', at = 'A.before-unlock', by = '30ms' }",
+        ][..]),
+    ) {
+        prop_assert_eq!(blockage(&design.run(fault)), None);
+    }
+
+    #[test]
+    fn a_fault_that_keeps_the_lock_from_a_rival_is_told(
+        design in designs().prop_filter("one message must matter", |design| design.lock != "redlock"),
+        fault in select(&[
+            "{ crash = 'A', at = 'A.acquired + 10ms' }",
+            "{ drop = 'request', at = 'A.before-unlock' }",
+            "{ delay = 'request', at = 'A.before-unlock', by = '3s' }",
+            "{ delay = 'request', at = 'A.before-unlock', by = '1m' }",
+            "{ partition = 'A', from = 'redis', at = 'A.before-unlock', for = '1m' }",
+            "{ partition = 'A', from = 'redis', silent = true, at = 'A.before-unlock', for = '3s' }",
+        ][..]),
+    ) {
+        let history = design.run(fault);
+        let extra = end_of_first_lease(&design.run(""))..end_of_first_lease(&history);
+        let wait = LockWait::find_all(&history).into_iter().find(|wait| wait.client == ClientId(1)).unwrap();
+        let is_kept_out = match wait.outcome {
+            WaitOutcome::Granted => extra.end.since(extra.start.max(wait.since)) > Span::from_millis(100),
+            _ => extra.contains(&wait.until()),
+        };
+        prop_assert!(!is_kept_out || blockage(&history).is_some());
+    }
+}
+
+#[test]
+fn a_server_that_is_slow_from_the_start_does_not_hide_a_dead_holder() {
+    let text = "
+        lock = { kind = 'token-lua', ttl = '10s' }
+        fault = [{ slow = 'redis', at = '0s', by = '5s' }, { crash = 'A', at = 'A.acquired + 500ms' }]
+        client = [{ name = 'A', work = '1s' }, { name = 'B', work = '1s', starts = '2s', wait = '0s' }]";
+    let line = "Lock left behind: A crashed while holding the lock, and B was turned away";
+    assert_eq!(answer(text).lines().next(), Some(line));
+}
+
+#[test]
+fn an_unlock_that_waits_behind_a_delayed_statement_is_late() {
+    let text = "
+        lock = { kind = 'advisory-lock', timeout = '200ms' }
+        resource = { kind = 'ledger', stored_in = 'postgresql' }
+        fault = [{ delay = 'request', client = 'A', at = 'A.before-write', by = '20s' }]
+        client = [{ name = 'A', work = '1s' }, { name = 'B', work = '1s', starts = '5s', wait = '0s' }]";
+    assert!(answer(text).starts_with("Lock left behind: A's unlock"), "{}", answer(text));
+}
+
+#[test]
+fn an_unlock_that_the_time_limit_interrupts_is_not_called_late() {
+    let text = "
+        time_limit = '5s'
+        lock = { kind = 'token-lua', ttl = '10s' }
+        resource.kind = 'work'
+        network.latency = '1s'
+        client = [
+            { name = 'A', steps = ['lock', '2500ms', 'unlock'] },
+            { name = 'B', steps = ['lock', '1s', 'unlock'], starts = '500ms' },
+        ]";
+    assert!(!answer(text).contains("unlock"), "{}", answer(text));
+}
