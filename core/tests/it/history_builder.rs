@@ -109,7 +109,7 @@ impl HistoryBuilder {
         let grant = GrantId(self.grants);
         self.event(EventKind::Grant {
             lock: LOCK,
-            event: GrantEvent::Granted { grant, holder: client, mode: Mode::Exclusive, expires_at },
+            event: GrantEvent::Granted { grant, holder: client, mode: Mode::Exclusive, expires_at, dead_entry: None },
         })
     }
 

@@ -146,3 +146,39 @@ fn an_unlock_that_the_time_limit_interrupts_is_not_called_late() {
         ]";
     assert!(!answer(text).contains("unlock"), "{}", answer(text));
 }
+
+/// A joins the queue behind H, and B behind A. H is done after 12 s.
+fn queue(lock: &str, settings_of_a: &str, fault: &str) -> String {
+    answer(&format!(
+        "lock = {{ kind = '{lock}', ttl = '10s', timeout = '200ms' }}
+         fault = [{fault}]
+         client = [
+             {{ name = 'H', work = '12s' }},
+             {{ name = 'A', work = '1s', starts = '100ms', {settings_of_a} }},
+             {{ name = 'B', work = '1s', starts = '200ms' }},
+         ]"
+    ))
+}
+
+#[test]
+fn a_dead_entry_in_a_queue_is_told_although_its_client_is_back() {
+    for lock in ["etcd", "zookeeper"] {
+        for restart in ["", ", restart_after = '500ms'", ", restart_after = '5s'"] {
+            let answer = queue(lock, "wait = '1m'", &format!("{{ crash = 'A', at = '11s'{restart} }}"));
+            assert!(answer.starts_with("Lock left behind: the lock went to A after its crash"), "{answer}");
+        }
+        let retries = "wait = '11s', on_acquire_failure = 'retry'";
+        let answer = queue(lock, retries, "{ drop = 'request', client = 'A', at = '11s' }");
+        assert!(answer.starts_with("Lock left behind: A's failed acquire left the lock taken"), "{answer}");
+    }
+}
+
+#[test]
+fn the_new_entry_of_a_client_that_is_back_is_not_dead() {
+    for lock in ["etcd", "zookeeper"] {
+        // The old entry has expired before its turn, or has been removed.
+        let restarted = queue(lock, "wait = '1m'", "{ crash = 'A', at = '1s', restart_after = '500ms' }");
+        let retried = queue(lock, "wait = '11s', on_acquire_failure = 'retry'", "");
+        assert_eq!([restarted, retried], ["No violations"; 2]);
+    }
+}

@@ -253,6 +253,7 @@ impl<'a> Builder<'a> {
                     holder: client,
                     mode: Mode::Exclusive,
                     expires_at: end.map(|end| self.history_time(end)),
+                    dead_entry: None,
                 });
             }
             Change::Expiry(end) => {

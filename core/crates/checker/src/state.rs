@@ -267,8 +267,9 @@ impl RunState {
     /// Like [`Self::is_vacant_with_waiters`], but false if a waiter has been granted the lock and is awaiting the
     /// reply.
     pub fn is_idle(&self, lock: LockId) -> bool {
-        // A restarted client cannot use the lease from before its crash.
-        let is_granted = |client| self.valid_lease(client, lock).is_some_and(|lease| lease.holder_crashed_at.is_none());
+        // A client cannot use the lease from before its crash, or that of a place that it has given up.
+        let is_usable = |lease: &ActiveLease| lease.holder_crashed_at.is_none() && lease.dead_entry.is_none();
+        let is_granted = |client| self.valid_lease(client, lock).is_some_and(is_usable);
         self.is_vacant_with_waiters(lock) && !self.waiters(lock).any(|(client, _)| is_granted(client))
     }
 
@@ -337,7 +338,8 @@ impl RunState {
 
     /// Returns whether the holder is still waiting for the reply to the acquire that created `lease`.
     pub fn is_reply_pending(&self, lease: &ActiveLease) -> bool {
-        self.section(lease.holder, lease.lock).is_none()
+        lease.dead_entry.is_none()
+            && self.section(lease.holder, lease.lock).is_none()
             && self.acquiring_since(lease.holder, lease.lock).is_some_and(|since| since <= lease.since)
     }
 

@@ -16,7 +16,15 @@ pub struct GrantId(pub u32);
 #[expect(missing_docs, reason = "the variants document their fields")]
 pub enum GrantEvent {
     /// A grant began. `expires_at` is the first instant at which it is no longer valid, or `None` if it has no TTL.
-    Granted { grant: GrantId, holder: ClientId, mode: Mode, expires_at: Option<Time> },
+    /// `dead_entry` is set if the grant goes to one.
+    Granted {
+        grant: GrantId,
+        holder: ClientId,
+        mode: Mode,
+        expires_at: Option<Time>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        dead_entry: Option<DeadEntry>,
+    },
     /// The client `by` changed the grant's expiry.
     ExpiryChanged { grant: GrantId, expires_at: Option<Time>, by: Option<ClientId> },
     /// The grant ended. `by` is the client whose command ended it, if any.
@@ -40,6 +48,17 @@ impl GrantEvent {
             GrantEvent::ExpiryChanged { by, .. } | GrantEvent::Ended { by, .. } => by,
         }
     }
+}
+
+/// A place in a lock's queue for which nobody waits any more, by what became of its client. That client knows nothing
+/// of a grant to it, even if it has asked for the lock again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DeadEntry {
+    /// It has crashed.
+    Crashed,
+    /// Its acquire has failed.
+    GaveUp,
 }
 
 /// The reason that a grant ended.

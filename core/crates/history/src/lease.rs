@@ -7,7 +7,7 @@ use std::ops::Deref;
 
 use smallvec::SmallVec;
 
-use super::{EventKind, FaultEvent, GrantEvent, GrantId, Mode};
+use super::{DeadEntry, EventKind, FaultEvent, GrantEvent, GrantId, Mode};
 use crate::time::Time;
 use crate::wire::{ClientId, LockId};
 
@@ -28,6 +28,8 @@ pub struct ActiveLease {
     pub expires_at: Option<Time>,
     /// The time at which the holder crashed, if it did.
     pub holder_crashed_at: Option<Time>,
+    /// Set if the lease was granted to a dead entry.
+    pub dead_entry: Option<DeadEntry>,
 }
 
 impl ActiveLease {
@@ -57,8 +59,10 @@ impl ActiveLeases {
     /// Applies an event that happened at `now`.
     pub fn step(&mut self, now: Time, event: &EventKind) {
         match *event {
-            EventKind::Grant { lock, event: GrantEvent::Granted { grant, holder, mode, expires_at } } => {
-                let lease = ActiveLease { lock, grant, holder, mode, since: now, expires_at, holder_crashed_at: None };
+            EventKind::Grant { lock, event: GrantEvent::Granted { grant, holder, mode, expires_at, dead_entry } } => {
+                let holder_crashed_at = (dead_entry == Some(DeadEntry::Crashed)).then_some(now);
+                let lease =
+                    ActiveLease { lock, grant, holder, mode, since: now, expires_at, holder_crashed_at, dead_entry };
                 self.0.insert(self.partition_point(|other| other.lock <= lock), lease);
             }
             EventKind::Grant { lock, event: GrantEvent::ExpiryChanged { grant, expires_at, .. } } => {

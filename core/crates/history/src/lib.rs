@@ -46,7 +46,7 @@ pub use event::{
     ClientEvent, CodeLocation, EndReason, Event, EventKind, KeyChange, LeaveReason, LossReason, Phase, Section,
 };
 pub use fault::{ActiveFault, FaultChange, FaultEvent, Machine, MessageFault, WriteError};
-pub use grant::{GrantEnd, GrantEvent, GrantId};
+pub use grant::{DeadEntry, GrantEnd, GrantEvent, GrantId};
 pub use header::{AdaptedFaults, ClientInfo, Guarantees, Header, LockInfo, NodeInfo, NodeRole, Script, ServiceKind};
 pub use jsonl::{HistoryError, HistoryErrorKind};
 pub use lease::{ActiveLease, ActiveLeases};

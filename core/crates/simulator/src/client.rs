@@ -8,7 +8,7 @@ use std::sync::Arc;
 use locklab_application::{WorkerInput, WorkerOutput};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, NodeId, RequestId};
-use locklab_history::{ClientEvent, CodeLocation, EventKind, LossReason, Machine};
+use locklab_history::{ClientEvent, CodeLocation, DeadEntry, EventKind, LockEvent, LossReason, Machine};
 
 use super::Backend;
 use super::adversary::InjectionPoint;
@@ -187,6 +187,9 @@ impl<B: Backend, S: Sink> World<B, S> {
             ClientEvent::Started { .. } => {
                 state.finished = false;
                 self.start_visibility_timeout(client);
+            }
+            ClientEvent::Lock { lock, event: LockEvent::AcquireFailed { .. } } => {
+                self.abandon_entries(client, *lock, DeadEntry::GaveUp);
             }
             ClientEvent::Finished { .. } => state.finished = true,
             _ => {}

@@ -10,6 +10,7 @@ mod backend;
 mod capabilities;
 mod client;
 mod data;
+mod dead_entries;
 mod failover;
 mod fault;
 mod fault_free;

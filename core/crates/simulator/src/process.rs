@@ -7,7 +7,7 @@ use std::sync::Arc;
 use locklab_application::{Progress, WorkerInput};
 use locklab_history::time::{Span, add_span};
 use locklab_history::wire::{ClientId, LockId, NodeId};
-use locklab_history::{ClientEvent, EventKind, FaultEvent, LeaveReason, Machine};
+use locklab_history::{ClientEvent, DeadEntry, EventKind, FaultEvent, LeaveReason, Machine};
 
 use super::Backend;
 use super::plan::Threads;
@@ -134,6 +134,9 @@ impl<B: Backend, S: Sink> World<B, S> {
             self.emit(|| EventKind::Client { client, event });
         }
         self.requeue_operation(client);
+        for lock in (0..self.grants.len() as u8).map(LockId) {
+            self.abandon_entries(client, lock, DeadEntry::Crashed);
+        }
         self.backend.kill(client)?;
         self.drop_abandoned_messages(client);
         // If the crash struck while a command was being sent, the command must go out before its connection closes.

@@ -102,6 +102,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         });
         let is_moved = reply.as_ref().is_some_and(|reply| reply.error_code() == Some("MOVED"));
         self.emit_effects();
+        self.abandon_late_entries((client, incarnation, request), node, &changes);
         self.apply_changes(node, changes, ChangeCause::Command(Some(client)));
         self.update_offset(node, offset);
         // A fault may strike between the execution and the reply. Note the state before it, to see what it changes.
@@ -354,7 +355,8 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 
     fn emit_grant_events(&mut self, lock: usize, events: &mut Vec<GrantEvent>) {
-        for event in events.drain(..) {
+        for mut event in events.drain(..) {
+            self.mark_dead_entry(lock, &mut event);
             self.emit(|| EventKind::Grant { lock: LockId(lock as u8), event });
         }
     }

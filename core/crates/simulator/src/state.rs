@@ -3,12 +3,13 @@
 //! A client's `incarnation` and a server's `boot` increase with each restart. Messages carry them, so that a restarted
 //! process does not receive what was sent to its predecessor.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use locklab_application::{Progress, WorkerInput};
 use locklab_history::time::{LocalClock, Span, Time};
 use locklab_history::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId, SharedRecords};
-use locklab_history::{Machine, MessageFault, Phase, WriteError};
+use locklab_history::{DeadEntry, Machine, MessageFault, Phase, WriteError};
 use locklab_resource::{CellValues, ResourceRequest, ResourceResponse};
 use locklab_scenario::{MAX_SHARDS, MessageDirection};
 use smallvec::SmallVec;
@@ -375,6 +376,8 @@ pub(super) struct NodeState {
     pub last_reply: Arc<Reply>,
     /// The server's records as last observed.
     pub records: Arc<SharedRecords>,
+    /// The dead entries that the locks' queues have had, by the generation of their records.
+    pub dead_entries: BTreeMap<u64, DeadEntry>,
     /// The earliest expiry among the records.
     pub next_expiry: Time,
     /// The time of the scheduled [`Pending::ServerDeadline`].
@@ -404,6 +407,7 @@ impl NodeState {
             blocked: Vec::new(),
             last_reply: Arc::new(Reply::Nil),
             records: Arc::default(),
+            dead_entries: BTreeMap::new(),
             next_expiry: Time::NEVER,
             deadline: None,
         }

@@ -281,8 +281,9 @@ impl<S: Sink> World<Model, S> {
             blocked,
             last_reply: _, // A cache.
             records,
-            next_expiry: _, // Derived from the records.
-            deadline: _,    // Implied by the queue.
+            dead_entries: _, // Those whose sessions no worker has.
+            next_expiry: _,  // Derived from the records.
+            deadline: _,     // Implied by the queue.
         } = node;
         let master_offset = self.nodes[usize::from(master.unwrap_or(id).0)].offset;
         (up, quarantined, slowdown, write_error, is_isolated, master.is_some()).hash(hasher);

@@ -118,6 +118,7 @@ live: None,
                     holder: client,
                     mode: Mode::Exclusive,
                     expires_at: Some(Time(millis * 1_000 + 10_001_000)),
+                    dead_entry: None,
                 },
             },
         ];
@@ -349,6 +350,7 @@ pub fn quorum() -> History {
                 holder: A,
                 mode: Mode::Exclusive,
                 expires_at: Some(Time(10_001_000)),
+                dead_entry: None,
             },
         };
         let effects: Vec<EventKind> = std::iter::once(created).chain((node.0 == 2).then_some(granted)).collect();

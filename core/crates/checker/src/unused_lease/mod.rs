@@ -65,7 +65,7 @@ impl RunState {
             Some(Absence::Hangs)
         } else if is_wanted {
             None
-        } else if holder.has_given_up(lease) {
+        } else if lease.dead_entry.is_some() || holder.has_given_up(lease) {
             Some(Absence::GaveUp)
         } else {
             Some(Absence::Finished)

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{
-    ActiveFault, ActiveLease, ClientEvent, EventKind, GrantEvent, GrantId, History, LeaveReason, LockEvent,
+    ActiveFault, ActiveLease, ClientEvent, DeadEntry, EventKind, GrantEvent, GrantId, History, LeaveReason, LockEvent,
     Mode,
 };
 use serde::{Deserialize, Serialize};
@@ -84,8 +84,8 @@ impl UnusedLeases {
             EventKind::Client { client, event: ClientEvent::Lock { lock, event: LockEvent::AcquireFailed { .. } } } => {
                 self.exits.remove(&(client, lock));
             }
-            EventKind::Grant { lock, event: GrantEvent::Granted { grant, holder, .. } }
-                if before.faults.contains(ActiveFault::Crashed(holder)) =>
+            EventKind::Grant { lock, event: GrantEvent::Granted { grant, holder, dead_entry, .. } }
+                if dead_entry == Some(DeadEntry::Crashed) || before.faults.contains(ActiveFault::Crashed(holder)) =>
             {
                 self.granted_after_crash.insert((lock, grant));
             }

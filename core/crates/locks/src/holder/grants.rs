@@ -107,7 +107,7 @@ impl GrantTracker {
             self.grant_count += 1;
             let grant = GrantId(self.grant_count);
             let Ownership { holder, mode, expires_at, .. } = ownership.clone();
-            events.push(GrantEvent::Granted { grant, holder, mode, expires_at });
+            events.push(GrantEvent::Granted { grant, holder, mode, expires_at, dead_entry: None });
             self.active.push((grant, ownership));
         }
     }
@@ -170,7 +170,7 @@ mod tests {
             (7, &[], by(B)),
         ]);
         expect![[r#"
-            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(10000000)) }
+            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(10000000)), dead_entry: None }
             5s ExpiryChanged { grant: GrantId(1), expires_at: Some(Time(15000000)), by: Some(ClientId(0)) }
             7s Ended { grant: GrantId(1), reason: Removed, by: Some(ClientId(1)) }
         "#]]
@@ -182,9 +182,9 @@ mod tests {
         let by = |client| ChangeCause::Command(Some(client));
         let log = event_log(&[(0, &[ownership(A, 10, 0, 1)], by(A)), (10, &[ownership(B, 20, 0, 2)], by(B))]);
         expect![[r#"
-            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(10000000)) }
+            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(10000000)), dead_entry: None }
             10s Ended { grant: GrantId(1), reason: Expired, by: None }
-            10s Granted { grant: GrantId(2), holder: ClientId(1), mode: Exclusive, expires_at: Some(Time(20000000)) }
+            10s Granted { grant: GrantId(2), holder: ClientId(1), mode: Exclusive, expires_at: Some(Time(20000000)), dead_entry: None }
         "#]]
         .assert_eq(&log);
     }
@@ -200,11 +200,11 @@ mod tests {
         ]);
         expect![[r#"
             carried:
-            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(10000000)) }
+            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(10000000)), dead_entry: None }
             lost:
-            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(10000000)) }
+            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(10000000)), dead_entry: None }
             3s Ended { grant: GrantId(1), reason: Lost, by: None }
-            4s Granted { grant: GrantId(2), holder: ClientId(1), mode: Exclusive, expires_at: Some(Time(14000000)) }
+            4s Granted { grant: GrantId(2), holder: ClientId(1), mode: Exclusive, expires_at: Some(Time(14000000)), dead_entry: None }
         "#]]
         .assert_eq(&format!("carried:\n{carried}lost:\n{lost}"));
     }
@@ -214,9 +214,9 @@ mod tests {
         let by = ChangeCause::Command(Some(A));
         let log = event_log(&[(0, &[ownership(A, 10, 0, 1)], by), (3, &[ownership(A, 13, 0, 2)], by)]);
         expect![[r#"
-            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(10000000)) }
+            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(10000000)), dead_entry: None }
             3s Ended { grant: GrantId(1), reason: Removed, by: Some(ClientId(0)) }
-            3s Granted { grant: GrantId(2), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(13000000)) }
+            3s Granted { grant: GrantId(2), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(13000000)), dead_entry: None }
         "#]]
         .assert_eq(&log);
     }
