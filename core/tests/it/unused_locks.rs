@@ -147,6 +147,32 @@ fn an_unlock_that_the_time_limit_interrupts_is_not_called_late() {
     assert!(!answer(text).contains("unlock"), "{}", answer(text));
 }
 
+#[test]
+fn a_lock_without_a_ttl_is_not_stuck_wherever_the_time_limit_falls() {
+    for lock in ["setnx-del", "advisory-lock"] {
+        let first_line = |limit: u32, fault: &str| {
+            let text = format!(
+                "time_limit = '{limit}ms'
+                 lock.kind = '{lock}'
+                 resource.kind = 'work'
+                 network.latency = '40ms'
+                 fault = [{fault}]
+                 client = [{{ name = 'A', count = 2, steps = ['lock', '100ms', 'unlock'] }}]"
+            );
+            answer(&text).lines().next().unwrap().to_owned()
+        };
+        for limit in (50..500).step_by(40) {
+            let line = first_line(limit, "");
+            assert!(!line.starts_with("Lock"), "{lock} {limit}: {line}");
+        }
+        for limit in [2_010, 2_050, 2_090, 2_130] {
+            let lost = first_line(limit, "{ drop = 'request', at = 'A-1.before-unlock' }");
+            let late = first_line(limit, "{ delay = 'request', at = 'A-1.before-unlock', by = '3s' }");
+            assert!(lost.starts_with("Lock stuck") && !late.starts_with("Lock stuck"), "{lock}: {lost}\n{late}");
+        }
+    }
+}
+
 /// A joins the queue behind H, and B behind A. H is done after 12 s.
 fn queue(lock: &str, settings_of_a: &str, fault: &str) -> String {
     answer(&format!(

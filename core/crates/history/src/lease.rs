@@ -85,6 +85,11 @@ impl ActiveLeases {
         }
     }
 
+    /// Removes the leases that `keep` rejects.
+    pub fn retain(&mut self, keep: impl Fn(&ActiveLease) -> bool) {
+        self.0.retain(|lease| keep(lease));
+    }
+
     /// Returns the leases of `lock`, oldest first.
     pub fn of(&self, lock: LockId) -> &[ActiveLease] {
         &self[self.partition_point(|lease| lease.lock < lock)..self.partition_point(|lease| lease.lock <= lock)]

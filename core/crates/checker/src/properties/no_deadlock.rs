@@ -6,12 +6,14 @@ use std::hash::{Hash, Hasher};
 use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{
-    ActiveLease, ClientEvent, EndReason, Event, EventKind, GrantEnd, GrantEvent, Header, LockEvent, Phase, ServiceKind,
+    ActiveLease, ClientEvent, EndReason, Event, EventKind, GrantEnd, GrantEvent, GrantId, Header, LockEvent, Phase,
+    ServiceKind,
 };
 
 use crate::evidence::ViolationLog;
 use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
+use crate::transit::{Message, Transit};
 use crate::unused_lease::Clearances;
 use crate::{Absence, Manner, Property, Violation};
 
@@ -24,6 +26,8 @@ use crate::{Absence, Manner, Property, Violation};
 /// the transaction that has locked its row. A cycle, including a self-loop, is reported when the run ends or when the
 /// loss of a lease resolves it.
 ///
+/// A time limit can fall while an unlock, or the reply that grants the lock, is on its way. The result is then unknown.
+///
 /// Exercised once a client tries a lock that guarantees exclusion.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct NoDeadlockMonitor {
@@ -33,8 +37,11 @@ pub struct NoDeadlockMonitor {
     violated: bool,
     /// The abandoned locks that have refused an acquire.
     refused: BTreeSet<LockId>,
-    /// Whether a lock was found abandoned, but no client was waiting for it or had been refused by it.
-    has_untried_abandoned_lock: bool,
+    /// Whether a lock was found abandoned, but had kept no client out, or the run ended while it was changing hands.
+    is_in_doubt: bool,
+    transit: Transit,
+    /// The leases without a TTL whose holders have gone on waiting with no reply on its way.
+    unnoticed: BTreeSet<(LockId, GrantId)>,
     /// How far each holder has come that is acquiring its own lock again.
     reentries: BTreeMap<ClientId, Reentry>,
     /// The intervals in which a client was waiting for an abandoned lock. They only give violations their start times.
@@ -97,10 +104,39 @@ impl NoDeadlockMonitor {
         self.evidence.add(violation);
     }
 
+    /// Returns whether a message of that `phase` is on its way between the holder of `lease` and a server.
+    fn has_message(&self, state: &RunState, lease: &ActiveLease, phase: Phase) -> bool {
+        self.transit.iter().any(|message @ Message { route: (client, node, _), .. }| {
+            (client, message.phase) == (lease.holder, phase) && !state.faults.is_unreachable(client, node)
+        })
+    }
+
+    /// Returns whether a lease without a TTL is being released, or its holder is about to learn of it.
+    fn is_changing_hands(&self, state: &RunState, lease: &ActiveLease) -> bool {
+        let is_being_granted = || {
+            state.is_reply_pending(lease)
+                && self.has_message(state, lease, Phase::Acquire)
+                && !self.unnoticed.contains(&(lease.lock, lease.grant))
+        };
+        let is_being_released = || state.is_abandoned(lease) && self.has_message(state, lease, Phase::Release);
+        lease.expires_at.is_none() && (is_being_granted() || is_being_released())
+    }
+
+    /// Judges what is left at the end of the run.
+    fn finish(&mut self, state: &RunState, reason: EndReason) {
+        let mut settled = state.clone();
+        if reason == EndReason::TimeLimit {
+            settled.leases.retain(|lease| !self.is_changing_hands(state, lease));
+        }
+        self.is_in_doubt |= settled.leases.len() < state.leases.len();
+        settled.leases.iter().for_each(|lease| self.check_abandoned(&settled, lease, Time::NEVER));
+        self.check_cycles(&settled, Time::NEVER, None);
+    }
+
     /// Records a violation that lasts until `until`, if `lease` is abandoned and keeps a client out.
     fn check_abandoned(&mut self, state: &RunState, lease: &ActiveLease, until: Time) {
         let keeps_out = self.refused.contains(&lease.lock) || state.waiters(lease.lock).next().is_some();
-        self.has_untried_abandoned_lock |= is_abandoned_for_good(state, lease) && !keeps_out;
+        self.is_in_doubt |= is_abandoned_for_good(state, lease) && !keeps_out;
         if is_abandoned_for_good(state, lease) && keeps_out {
             // The violation starts when a client is first blocked, if any ever is.
             let matches_lease =
@@ -147,6 +183,11 @@ impl PropertyMonitor for NoDeadlockMonitor {
         if state.leases.iter().any(|lease| lease.expires_at.is_none()) {
             self.clearances.elapse(state);
         }
+        for lease in state.leases.iter().filter(|lease| lease.expires_at.is_none() && state.is_reply_pending(lease)) {
+            if !self.has_message(state, lease, Phase::Acquire) {
+                self.unnoticed.insert((lease.lock, lease.grant));
+            }
+        }
         for lease in state.leases.iter().filter(|lease| is_abandoned_for_good(state, lease)) {
             if state.waiters(lease.lock).any(|(client, _)| client != lease.holder) {
                 let blocked = Violation::at(Property::NoDeadlock, state.now, state.event_count - 1, vec![lease.holder]);
@@ -157,6 +198,7 @@ impl PropertyMonitor for NoDeadlockMonitor {
 
     fn step(&mut self, before: &RunState, event: &Event) {
         self.follow_reentry(before, &event.kind);
+        self.transit.step(&event.kind);
         match &event.kind {
             EventKind::Client { event: ClientEvent::Lock { event: LockEvent::Acquiring, .. }, .. }
             | EventKind::Client { event: ClientEvent::Entered { .. }, .. } => self.exercised = true,
@@ -194,17 +236,15 @@ impl PropertyMonitor for NoDeadlockMonitor {
                     GrantEnd::Removed | GrantEnd::Expired | GrantEnd::Lost => {}
                 }
                 self.refused.remove(lock);
+                self.unnoticed.remove(&(*lock, *grant));
             }
-            EventKind::End(EndReason::Idle | EndReason::TimeLimit) => {
-                before.leases.iter().for_each(|lease| self.check_abandoned(before, lease, Time::NEVER));
-                self.check_cycles(before, Time::NEVER, None);
-            }
+            EventKind::End(reason @ (EndReason::Idle | EndReason::TimeLimit)) => self.finish(before, *reason),
             _ => {}
         }
     }
 
     fn status(&self) -> MonitorStatus {
-        let is_undecided = self.has_untried_abandoned_lock && !self.violated;
+        let is_undecided = self.is_in_doubt && !self.violated;
         if is_undecided { MonitorStatus::Undecided } else { status(self.violated, self.exercised) }
     }
 
@@ -213,7 +253,7 @@ impl PropertyMonitor for NoDeadlockMonitor {
     }
 
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
-        (self.violated, self.exercised, self.has_untried_abandoned_lock).hash(hasher);
+        (self.violated, self.exercised, self.is_in_doubt).hash(hasher);
         for lock in &self.refused {
             (lock, state.leases.of(*lock).iter().any(|lease| self.clearances.has_outlasted_holder(lease))).hash(hasher);
         }
