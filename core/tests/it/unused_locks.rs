@@ -173,6 +173,16 @@ fn a_lock_without_a_ttl_is_not_stuck_wherever_the_time_limit_falls() {
     }
 }
 
+#[test]
+fn a_client_that_is_cut_off_does_not_stand_for_everybody() {
+    let text = "
+        time_limit = '1m'
+        lock.kind = 'zookeeper'
+        fault = [{ partition = 'A', from = 'zookeeper', at = '1s', silent = true }]
+        client = [{ name = 'H', work = '2s' }, { name = 'A', work = '1s' }, { name = 'B', work = '1s' }]";
+    assert!(answer(text).starts_with("Lock failed: A could not get the lock during the outage"), "{}", answer(text));
+}
+
 /// A joins the queue behind H, and B behind A. H is done after 12 s.
 fn queue(lock: &str, settings_of_a: &str, fault: &str) -> String {
     answer(&format!(

@@ -59,7 +59,8 @@ impl Report {
             }
             Property::NoLeak => tr!("{name} left its lock behind", name),
             Property::Progress => tr!("nobody was using the lock, but {names} could not get it", names),
-            Property::Available => tr!("nobody could get the lock during the outage"),
+            Property::Available if names.is_empty() => tr!("an attempt to get the lock failed during the outage"),
+            Property::Available => tr!("{names} could not get the lock during the outage", names),
             Property::Fairness => tr!("{name} got the lock before {other}, which had waited longer", name, other),
         })
     }
