@@ -144,7 +144,24 @@ fn an_unlock_that_the_time_limit_interrupts_is_not_called_late() {
             { name = 'A', steps = ['lock', '2500ms', 'unlock'] },
             { name = 'B', steps = ['lock', '1s', 'unlock'], starts = '500ms' },
         ]";
-    assert!(!answer(text).contains("unlock"), "{}", answer(text));
+    for fault in ["", "{ delay = 'request', at = 'A.before-unlock', by = '200ms' }"] {
+        let answer = answer(&format!("fault = [{fault}]{text}"));
+        assert!(!answer.contains("unlock"), "{answer}");
+    }
+}
+
+#[test]
+fn an_unlock_that_is_the_last_event_of_a_run_can_leave_the_lock_taken() {
+    let text = "
+        lock.kind = 'advisory-lock'
+        resource.kind = 'work'
+        network.latency = '100ms'
+        client = [
+            { name = 'A', steps = ['lock', 'lock', '1s', 'unlock'] },
+            { name = 'B', steps = ['lock', '1s', 'unlock'], starts = '500ms' },
+        ]";
+    let line = "Lock stuck: A finished without unlocking, and B will wait forever";
+    assert_eq!(answer(text).lines().next(), Some(line));
 }
 
 #[test]

@@ -24,8 +24,8 @@ use crate::transit::{Leg, Message, Route, Transit};
 #[derive(Default)]
 pub(super) struct Releases {
     all: BTreeMap<(ClientId, LockId), Vec<Release>>,
-    /// The end of the history.
-    end: Time,
+    /// The end of the history, if more could still have happened.
+    cut_off_at: Option<Time>,
 }
 
 /// An unlock, or the cleanup after a failed acquire.
@@ -46,6 +46,7 @@ struct Trip {
 impl Releases {
     pub fn of(history: &History) -> Releases {
         let mut tracker = Tracker {
+            now: Time::START,
             releases: Releases::default(),
             transit: Transit::default(),
             open: BTreeMap::new(),
@@ -64,7 +65,7 @@ impl Releases {
     /// Returns how late the holder's release was when it caught up with the end of `period`. Returns `None` if it never
     /// did: there was no release, it was lost, or the lease has outlived it.
     pub fn lateness(&self, period: &UnusedLease) -> Option<Span> {
-        let until = period.until.min(self.end);
+        let until = self.cut_off_at.map_or(period.until, |end| period.until.min(end));
         let releases = self.all.get(&(period.holder, period.lock))?;
         let release = releases[..releases.partition_point(|release| release.since <= until)].last()?;
         let last = release.trips.iter().find(|trip| trip.arrived_at >= until && release.since >= period.granted_at)?;
@@ -97,6 +98,7 @@ struct OpenTrip {
 }
 
 struct Tracker {
+    now: Time,
     releases: Releases,
     transit: Transit,
     open: BTreeMap<Route, OpenTrip>,
@@ -109,12 +111,8 @@ struct Tracker {
 }
 
 impl Tracker {
-    fn now(&self) -> Time {
-        self.releases.end
-    }
-
     fn advance(&mut self, to: Time) {
-        let elapsed = to.since(self.now());
+        let elapsed = to.since(self.now);
         for Message { route: route @ (client, node, _), leg, .. } in self.transit.iter() {
             if self.faults.contains(ActiveFault::partition(Machine::Client(client), Machine::Node(node)))
                 || (leg == Leg::Reply && self.faults.contains(ActiveFault::Paused(client)))
@@ -122,7 +120,7 @@ impl Tracker {
                 self.open.entry(route).and_modify(|trip| trip.held_up += elapsed);
             }
         }
-        self.releases.end = self.now().max(to);
+        self.now = self.now.max(to);
     }
 
     fn record(&mut self, event: &Event) {
@@ -147,7 +145,7 @@ impl Tracker {
     fn record_fault(&mut self, fault: &FaultEvent) {
         match *fault {
             FaultEvent::Request { client, to: Machine::Node(node), request, fault: MessageFault::Delayed(by) } => {
-                self.delays.insert((client, node), self.now() + by);
+                self.delays.insert((client, node), self.now + by);
                 self.hold_up((client, node, request), by);
             }
             FaultEvent::Reply { client, to: Machine::Node(node), request, fault: MessageFault::Delayed(by) } => {
@@ -171,7 +169,7 @@ impl Tracker {
     }
 
     fn begin_release(&mut self, client: ClientId, lock: LockId) {
-        let release = Release { since: self.now(), trips: Vec::new() };
+        let release = Release { since: self.now, trips: Vec::new() };
         self.releases.all.entry((client, lock)).or_default().push(release);
         self.releasing.insert(client, lock);
     }
@@ -181,13 +179,13 @@ impl Tracker {
         self.open.remove(&route);
         let Some(&lock) = self.releasing.get(&client).filter(|_| phase == Phase::Release) else { return };
         let release = self.releases.all[&(client, lock)].len() - 1;
-        self.open.insert(route, OpenTrip { lock, release, sent_at: self.now(), held_up: Span::ZERO });
+        self.open.insert(route, OpenTrip { lock, release, sent_at: self.now, held_up: Span::ZERO });
     }
 
     /// Ends the trip of a message. After a request, that of the reply begins.
     fn arrive(&mut self, route @ (client, node, _): Route) {
         let Some(trip @ OpenTrip { lock, release, sent_at, held_up }) = self.open.remove(&route) else { return };
-        let now = self.now();
+        let now = self.now;
         let not_overtaken = self.delays.get(&(client, node)).filter(|end| **end <= now);
         let held_up = not_overtaken.map_or(held_up, |end| held_up.max(end.since(sent_at)));
         let releases = self.releases.all.entry((client, lock)).or_default();
@@ -195,11 +193,10 @@ impl Tracker {
         self.open.insert(route, OpenTrip { sent_at: now, held_up: Span::ZERO, ..trip });
     }
 
-    /// Ends the trips that the end of the run interrupts. Nothing suggests that an undisturbed message would be late.
+    /// Ends the trips that the end of the run interrupts. They count as late only by what has held them up so far.
     fn cut_off(&mut self) {
-        self.open.retain(|&(client, node, _), trip| {
-            trip.held_up == Span::ZERO && self.delays.get(&(client, node)).is_none_or(|end| *end <= trip.sent_at)
-        });
+        self.releases.cut_off_at = Some(self.now);
+        self.delays.values_mut().for_each(|end| *end = self.now.min(*end));
         for route in Vec::from_iter(self.open.keys().copied()) {
             self.arrive(route);
         }
