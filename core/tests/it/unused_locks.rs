@@ -191,6 +191,25 @@ fn a_lock_without_a_ttl_is_not_stuck_wherever_the_time_limit_falls() {
 }
 
 #[test]
+fn a_time_limit_tells_an_unlock_that_may_yet_arrive_from_one_that_is_lost() {
+    let first_line = |lock: &str, limit: &str, fault: &str| {
+        let answer = answer(&format!(
+            "time_limit = '{limit}'
+             lock = {{ {lock} }}
+             fault = [{{ {fault}, at = 'A.before-unlock' }}]
+             client = [{{ name = 'A', work = '1s' }}, {{ name = 'B', work = '1s', starts = '500ms' }}]"
+        ));
+        answer.lines().next().unwrap().to_owned()
+    };
+    let silence = "partition = 'A', from = 'redis', silent = true, for = '700ms'";
+    let held_up = first_line("kind = 'setnx-del'", "1500ms", silence);
+    let renewed = first_line("kind = 'etcd'", "4s", "slow = 'etcd', by = '10s'");
+    assert!(held_up.starts_with("Un") && renewed.starts_with("Un"), "{held_up}\n{renewed}");
+    let given_up = first_line("kind = 'setnx-del', timeout = '100ms'", "10s", silence);
+    assert!(given_up.starts_with("Lock stuck: A's unlock did not free the lock"), "{given_up}");
+}
+
+#[test]
 fn a_client_that_is_cut_off_does_not_stand_for_everybody() {
     let text = "
         time_limit = '1m'

@@ -17,6 +17,7 @@ use locklab_history::{
 use smallvec::{SmallVec, smallvec};
 
 use crate::data_session::DataSession;
+use crate::transit::Transit;
 
 /// A critical section in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -109,6 +110,8 @@ pub struct RunState {
     pub leases: ActiveLeases,
     /// The faults that are in effect.
     pub faults: ActiveFaults,
+    /// Only what a time limit interrupts is judged by these, so the state hash leaves them out.
+    pub(crate) transit: Transit,
     /// The reason that the run ended, once it has.
     pub end_reason: Option<EndReason>,
     /// The resource of each cell.
@@ -136,6 +139,7 @@ impl RunState {
             locks: header.locks.iter().map(|info| LockState { permits: info.permits, ..lock.clone() }).collect(),
             leases: ActiveLeases::default(),
             faults: ActiveFaults::new(header),
+            transit: Transit::default(),
             end_reason: None,
             resources: header.cells().map(|(_, resource)| resource.clone()).collect(),
         }
@@ -147,6 +151,7 @@ impl RunState {
         self.event_count += 1;
         self.leases.step(self.now, &event.kind);
         self.faults.step(event);
+        self.transit.step(&event.kind, &self.faults);
         if let Some(client) = late_requester(&event.kind).and_then(|client| self.clients.get_mut(usize::from(client.0)))
         {
             // A client that learns of the loss of its lock leaves before its request times out.

@@ -1,7 +1,7 @@
 //! The messages of acquires and releases that are on their way.
 
 use locklab_history::wire::{ClientId, NodeId, RequestId};
-use locklab_history::{EventKind, FaultEvent, LossReason, Phase};
+use locklab_history::{ActiveFault, ActiveFaults, EventKind, FaultEvent, LossReason, Machine, Phase};
 use smallvec::SmallVec;
 
 /// Identifies a request and its reply.
@@ -9,7 +9,7 @@ pub(crate) type Route = (ClientId, NodeId, RequestId);
 
 /// The messages that have been sent, and have neither arrived nor been lost.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) struct Transit(SmallVec<[Message; 2]>);
+pub(crate) struct Transit(SmallVec<[Message; 5]>);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Message {
@@ -27,9 +27,23 @@ pub(crate) enum Leg {
     Reply,
 }
 
+impl Message {
+    pub fn is_partitioned(&self, faults: &ActiveFaults) -> bool {
+        let (client, node, _) = self.route;
+        faults.contains(ActiveFault::partition(Machine::Client(client), Machine::Node(node)))
+    }
+
+    /// A message outlasts a silent partition only if its client keeps retransmitting it.
+    fn is_lost(&self, faults: &ActiveFaults) -> bool {
+        let (_, node, _) = self.route;
+        (self.leg != Leg::Reply && faults.contains(ActiveFault::Down(node)))
+            || (self.leg == Leg::AbandonedRequest && self.is_partitioned(faults))
+    }
+}
+
 impl Transit {
-    /// Applies an event. If it is the arrival of a message, returns that message's route.
-    pub fn step(&mut self, event: &EventKind) -> Option<Route> {
+    /// Applies an event, after which `faults` are active. If it is the arrival of a message, returns its route.
+    pub fn step(&mut self, event: &EventKind, faults: &ActiveFaults) -> Option<Route> {
         match *event {
             EventKind::Sent { client, node, request, phase: phase @ (Phase::Acquire | Phase::Release), .. } => {
                 self.remove((client, node, request));
@@ -55,16 +69,19 @@ impl Transit {
                 }
             },
             EventKind::Fault(FaultEvent::Crashed { client }) => self.abandon(|(sender, ..)| sender == client),
-            EventKind::Fault(FaultEvent::Down { node }) => {
-                self.0.retain(|Message { route: (_, to, _), leg, .. }| *to != node || *leg == Leg::Reply);
-            }
             _ => {}
         }
+        self.0.retain(|message| !message.is_lost(faults));
         None
     }
 
     pub fn iter(&self) -> impl Iterator<Item = Message> {
         self.0.iter().copied()
+    }
+
+    /// Returns the messages of one client that belong to `phase`.
+    pub fn of(&self, client: ClientId, phase: Phase) -> impl Iterator<Item = Message> {
+        self.iter().filter(move |message| (message.route.0, message.phase) == (client, phase))
     }
 
     pub fn find(&self, route: Route) -> Option<Message> {

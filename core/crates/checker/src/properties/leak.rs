@@ -19,6 +19,7 @@ use locklab_history::{
 use crate::evidence::ViolationLog;
 use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
+use crate::transit::Leg;
 use crate::{Absence, Manner, Property, Violation};
 
 /// Caps the count of release commands in flight, so that endless retries have finitely many states.
@@ -297,7 +298,9 @@ impl PropertyMonitor for LeakMonitor {
                 self.confirm_suspects(before);
                 // A client may renew until its release returns. If the release never returns, the renewals are a leak.
                 self.report(before, |lease| {
-                    matches!(lease.stage, Stage::Releasing { renewing: true, .. }).then_some(Manner::RenewedAfterWork)
+                    let may_return = before.transit.of(lease.holder, Phase::Release).any(|it| it.leg != Leg::Reply);
+                    let is_renewing = matches!(lease.stage, Stage::Releasing { renewing: true, .. });
+                    (is_renewing && !may_return).then_some(Manner::RenewedAfterWork)
                 });
             }
             _ => {}

@@ -13,7 +13,6 @@ use locklab_history::{
 use crate::evidence::ViolationLog;
 use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
-use crate::transit::{Message, Transit};
 use crate::unused_lease::Clearances;
 use crate::{Absence, Manner, Property, Violation};
 
@@ -39,7 +38,6 @@ pub struct NoDeadlockMonitor {
     refused: BTreeSet<LockId>,
     /// Whether a lock was found abandoned, but had kept no client out, or the run ended while it was changing hands.
     is_in_doubt: bool,
-    transit: Transit,
     /// The leases without a TTL whose holders have gone on waiting with no reply on its way.
     unnoticed: BTreeSet<(LockId, GrantId)>,
     /// How far each holder has come that is acquiring its own lock again.
@@ -104,21 +102,14 @@ impl NoDeadlockMonitor {
         self.evidence.add(violation);
     }
 
-    /// Returns whether a message of that `phase` is on its way between the holder of `lease` and a server.
-    fn has_message(&self, state: &RunState, lease: &ActiveLease, phase: Phase) -> bool {
-        self.transit.iter().any(|message @ Message { route: (client, node, _), .. }| {
-            (client, message.phase) == (lease.holder, phase) && !state.faults.is_unreachable(client, node)
-        })
-    }
-
     /// Returns whether a lease without a TTL is being released, or its holder is about to learn of it.
     fn is_changing_hands(&self, state: &RunState, lease: &ActiveLease) -> bool {
         let is_being_granted = || {
             state.is_reply_pending(lease)
-                && self.has_message(state, lease, Phase::Acquire)
+                && has_message(state, lease, Phase::Acquire)
                 && !self.unnoticed.contains(&(lease.lock, lease.grant))
         };
-        let is_being_released = || state.is_abandoned(lease) && self.has_message(state, lease, Phase::Release);
+        let is_being_released = || state.is_abandoned(lease) && has_message(state, lease, Phase::Release);
         lease.expires_at.is_none() && (is_being_granted() || is_being_released())
     }
 
@@ -184,7 +175,7 @@ impl PropertyMonitor for NoDeadlockMonitor {
             self.clearances.elapse(state);
         }
         for lease in state.leases.iter().filter(|lease| lease.expires_at.is_none() && state.is_reply_pending(lease)) {
-            if !self.has_message(state, lease, Phase::Acquire) {
+            if !has_message(state, lease, Phase::Acquire) {
                 self.unnoticed.insert((lease.lock, lease.grant));
             }
         }
@@ -198,7 +189,6 @@ impl PropertyMonitor for NoDeadlockMonitor {
 
     fn step(&mut self, before: &RunState, event: &Event) {
         self.follow_reentry(before, &event.kind);
-        self.transit.step(&event.kind);
         match &event.kind {
             EventKind::Client { event: ClientEvent::Lock { event: LockEvent::Acquiring, .. }, .. }
             | EventKind::Client { event: ClientEvent::Entered { .. }, .. } => self.exercised = true,
@@ -259,6 +249,11 @@ impl PropertyMonitor for NoDeadlockMonitor {
         }
         self.reentries.iter().for_each(|reentry| reentry.hash(hasher));
     }
+}
+
+/// Returns whether a message of that `phase` is on its way between the holder of `lease` and a server.
+fn has_message(state: &RunState, lease: &ActiveLease, phase: Phase) -> bool {
+    state.transit.of(lease.holder, phase).next().is_some()
 }
 
 fn is_reentering(state: &RunState, client: ClientId) -> bool {

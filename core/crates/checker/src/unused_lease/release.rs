@@ -113,10 +113,9 @@ struct Tracker {
 impl Tracker {
     fn advance(&mut self, to: Time) {
         let elapsed = to.since(self.now);
-        for Message { route: route @ (client, node, _), leg, .. } in self.transit.iter() {
-            if self.faults.contains(ActiveFault::partition(Machine::Client(client), Machine::Node(node)))
-                || (leg == Leg::Reply && self.faults.contains(ActiveFault::Paused(client)))
-            {
+        for message @ Message { route: route @ (client, ..), leg, .. } in self.transit.iter() {
+            let is_unread = leg == Leg::Reply && self.faults.contains(ActiveFault::Paused(client));
+            if is_unread || message.is_partitioned(&self.faults) {
                 self.open.entry(route).and_modify(|trip| trip.held_up += elapsed);
             }
         }
@@ -124,7 +123,8 @@ impl Tracker {
     }
 
     fn record(&mut self, event: &Event) {
-        if let Some(route) = self.transit.step(&event.kind) {
+        self.faults.step(event);
+        if let Some(route) = self.transit.step(&event.kind, &self.faults) {
             self.arrive(route);
         }
         match event.kind {
@@ -139,7 +139,6 @@ impl Tracker {
             _ => {}
         }
         self.open.retain(|route, _| self.transit.find(*route).is_some());
-        self.faults.step(event);
     }
 
     fn record_fault(&mut self, fault: &FaultEvent) {
