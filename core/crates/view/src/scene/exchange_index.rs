@@ -6,12 +6,15 @@ use std::sync::Arc;
 use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, Command, NodeId, RequestId};
 
+/// A command, and the index of its exchange.
+type SentCommand = (Arc<Command>, u32);
+
 /// Indexes into [`Scene::exchanges`](super::Scene::exchanges).
 #[derive(Default)]
 pub(super) struct ExchangeIndex {
     pub(super) by_request: BTreeMap<(ClientId, RequestId), u32>,
     /// The commands that no server has executed yet, oldest first.
-    unexecuted: BTreeMap<(ClientId, RequestId), Vec<(Arc<Command>, u32)>>,
+    unexecuted: BTreeMap<(ClientId, RequestId), Vec<SentCommand>>,
     /// The exchange that each server executed last, with the time of its execution.
     pub(super) last_by_node: BTreeMap<NodeId, (Time, u32)>,
     pub(super) last_by_client: BTreeMap<ClientId, (Time, u32)>,
