@@ -66,6 +66,8 @@ pub(crate) struct UnusedLeases {
     /// How each client last left the critical section of each lock.
     exits: BTreeMap<(ClientId, LockId), LeaveReason>,
     granted_after_crash: BTreeSet<(LockId, GrantId)>,
+    /// The leases that came with the acquire of another lock, as with a statement that locks a range of rows.
+    incidental: BTreeSet<(LockId, GrantId)>,
 }
 
 impl UnusedLeases {
@@ -89,9 +91,16 @@ impl UnusedLeases {
             {
                 self.granted_after_crash.insert((lock, grant));
             }
+            EventKind::Grant { lock, event: GrantEvent::Granted { grant, holder, dead_entry: None, .. } }
+                if before.client(holder).and_then(|it| it.waiting).is_some_and(|wait| wait.lock != lock) =>
+            {
+                self.incidental.insert((lock, grant));
+            }
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, by, .. } } => {
                 let Some(period) = self.open.remove(&(lock, grant)) else { return };
-                self.closed.push(UnusedLease { is_ended_by_holder: by == Some(period.holder), ..period });
+                let is_ended_by_holder = by == Some(period.holder);
+                let is_part_of_other_lock = self.incidental.remove(&(lock, grant)) && is_ended_by_holder;
+                self.closed.extend((!is_part_of_other_lock).then_some(UnusedLease { is_ended_by_holder, ..period }));
             }
             _ => {}
         }
