@@ -106,7 +106,7 @@ fn check_with(mut checker: Checker, history: &History) -> Report {
     let mut violations: Vec<Violation> =
         verdicts.iter().flat_map(|(_, verdict)| verdict.violations()).cloned().collect();
     violations.sort_by_key(|violation| (violation.from, violation.event, violation.property));
-    let unused_leases = unused_leases.finish(checker.state(), history);
+    let unused_leases = unused_leases.finish(checker.state());
     let metrics = Metrics { orphan_intervals: abandoned_intervals(&unused_leases), ..collector.finish(&checker) };
     let ineffective_faults = IneffectiveFault::find_all(history);
     let coverage = checker.coverage();

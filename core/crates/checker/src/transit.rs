@@ -42,25 +42,31 @@ impl Message {
 }
 
 impl Transit {
-    /// Applies an event, after which `faults` are active. If it is the arrival of a message, returns its route.
-    pub fn step(&mut self, event: &EventKind, faults: &ActiveFaults) -> Option<Route> {
+    /// Returns the message that arrives with `event`, if one does.
+    pub fn arrival(&self, event: &EventKind) -> Option<Message> {
+        match *event {
+            // A duplicate can be executed while the reply to the original travels.
+            EventKind::Executed { client: Some(client), node, request: Some(request), phase, .. } => {
+                self.find((client, node, request)).filter(|message| message.phase == phase && message.leg != Leg::Reply)
+            }
+            EventKind::Received { client, node, request, phase, .. } => {
+                self.find((client, node, request)).filter(|message| message.phase == phase)
+            }
+            _ => None,
+        }
+    }
+
+    /// Applies an event, after which `faults` are active.
+    pub fn step(&mut self, event: &EventKind, faults: &ActiveFaults) {
+        if let Some(message) = self.arrival(event) {
+            self.remove(message.route);
+            let is_answered = message.leg == Leg::Request && matches!(event, EventKind::Executed { .. });
+            self.0.extend(is_answered.then_some(Message { leg: Leg::Reply, ..message }));
+        }
         match *event {
             EventKind::Sent { client, node, request, phase: phase @ (Phase::Acquire | Phase::Release), .. } => {
                 self.remove((client, node, request));
                 self.0.push(Message { route: (client, node, request), phase, leg: Leg::Request });
-            }
-            EventKind::Executed { client: Some(client), node, request: Some(request), phase, .. } => {
-                // A duplicate can be executed while the reply to the original travels.
-                let route = (client, node, request);
-                let message = self.find(route).filter(|message| message.phase == phase && message.leg != Leg::Reply)?;
-                self.remove(route);
-                self.0.extend((message.leg == Leg::Request).then_some(Message { leg: Leg::Reply, ..message }));
-                return Some(route);
-            }
-            EventKind::Received { client, node, request, phase, .. } => {
-                let message = self.find((client, node, request)).filter(|message| message.phase == phase)?;
-                self.remove(message.route);
-                return Some(message.route);
             }
             EventKind::RequestFailed { client, node, request, reason } => match reason {
                 LossReason::TimedOut | LossReason::Cancelled => self.abandon(|route| route == (client, node, request)),
@@ -72,7 +78,6 @@ impl Transit {
             _ => {}
         }
         self.0.retain(|message| !message.is_lost(faults));
-        None
     }
 
     pub fn iter(&self) -> impl Iterator<Item = Message> {

@@ -5,8 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{
-    ActiveFault, ActiveLease, ClientEvent, DeadEntry, EventKind, GrantEvent, GrantId, History, LeaveReason, LockEvent,
-    Mode,
+    ActiveFault, ActiveLease, ClientEvent, DeadEntry, EventKind, GrantEvent, GrantId, LeaveReason, LockEvent, Mode,
 };
 use serde::{Deserialize, Serialize};
 
@@ -52,7 +51,7 @@ impl UnusedLease {
     /// Returns whether the holder was soon back, or its release was about on time.
     fn is_brief(&self, releases: &Releases) -> bool {
         let absence = self.length().filter(|_| self.is_ended_by_holder);
-        absence.into_iter().chain(releases.lateness(self)).any(|delay| delay <= BRIEF_ABSENCE)
+        absence.into_iter().chain(releases.lateness(self, self.lock)).any(|delay| delay <= BRIEF_ABSENCE)
     }
 }
 
@@ -63,6 +62,7 @@ impl UnusedLease {
 pub(crate) struct UnusedLeases {
     open: BTreeMap<(LockId, GrantId), UnusedLease>,
     closed: Vec<UnusedLease>,
+    releases: Releases,
     /// How each client last left the critical section of each lock.
     exits: BTreeMap<(ClientId, LockId), LeaveReason>,
     granted_after_crash: BTreeSet<(LockId, GrantId)>,
@@ -73,12 +73,14 @@ pub(crate) struct UnusedLeases {
 impl UnusedLeases {
     /// Advances time from `state.now` to `until`.
     pub fn elapse(&mut self, state: &RunState, until: Time) {
+        self.releases.elapse(state, until);
         for lease in state.leases.iter().filter(|lease| lease.is_valid(state.now)) {
             self.extend(state, lease, until.min(lease.expiry()));
         }
     }
 
     pub fn step(&mut self, before: &RunState, event: &EventKind) {
+        self.releases.step(before, event);
         match *event {
             EventKind::Client { client, event: ClientEvent::Left { lock, reason, .. } } => {
                 self.exits.insert((client, lock), reason);
@@ -107,15 +109,12 @@ impl UnusedLeases {
     }
 
     /// Returns the periods in the order of their starts. A lease that is still unused counts until it expires.
-    pub fn finish(mut self, state: &RunState, history: &History) -> Vec<UnusedLease> {
+    pub fn finish(mut self, state: &RunState) -> Vec<UnusedLease> {
         for lease in state.leases.iter().filter(|lease| lease.is_valid(state.now)) {
             self.extend(state, lease, if state.is_cut_off() { Time::NEVER } else { lease.expiry() });
         }
         self.closed.extend(self.open.into_values());
-        if !self.closed.is_empty() {
-            let releases = Releases::of(history);
-            self.closed.retain(|period| !period.is_brief(&releases));
-        }
+        self.closed.retain(|period| !period.is_brief(&self.releases));
         self.closed.sort_by_key(|period| period.from);
         self.closed
     }

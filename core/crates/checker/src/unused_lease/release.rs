@@ -13,22 +13,30 @@ use std::collections::BTreeMap;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId, NodeId};
 use locklab_history::{
-    ActiveFault, ActiveFaults, ClientEvent, EndReason, Event, EventKind, FaultEvent, History, LockEvent, Machine,
-    MessageFault, Phase,
+    ActiveFault, ClientEvent, EndReason, EventKind, FaultEvent, LockEvent, Machine, MessageFault, Phase,
 };
 
 use super::UnusedLease;
-use crate::transit::{Leg, Message, Route, Transit};
+use crate::RunState;
+use crate::transit::{Leg, Message, Route};
 
-/// The releases of a run, by client and lock. Each list is in the order of their starts.
-#[derive(Default)]
+/// Records the releases of a run.
+#[derive(Clone, Debug, Default)]
 pub(super) struct Releases {
+    /// Each list is in the order of their starts.
     all: BTreeMap<(ClientId, LockId), Vec<Release>>,
+    open: BTreeMap<Route, OpenTrip>,
+    /// The lock that each client began to release last, unless it has begun an acquire since.
+    releasing: BTreeMap<ClientId, LockId>,
+    slowdowns: BTreeMap<NodeId, Span>,
+    /// The end of the latest delay of a request on each link. On a connection, later requests wait behind it.
+    delays: BTreeMap<(ClientId, NodeId), Time>,
     /// The end of the history, if more could still have happened.
     cut_off_at: Option<Time>,
 }
 
 /// An unlock, or the cleanup after a failed acquire.
+#[derive(Clone, Debug)]
 struct Release {
     since: Time,
     /// Its requests and replies that have arrived, in that order.
@@ -36,6 +44,7 @@ struct Release {
 }
 
 /// The way of one message.
+#[derive(Clone, Copy, Debug)]
 struct Trip {
     sent_at: Time,
     arrived_at: Time,
@@ -43,52 +52,8 @@ struct Trip {
     held_up: Span,
 }
 
-impl Releases {
-    pub fn of(history: &History) -> Releases {
-        let mut tracker = Tracker {
-            now: Time::START,
-            releases: Releases::default(),
-            transit: Transit::default(),
-            open: BTreeMap::new(),
-            releasing: BTreeMap::new(),
-            faults: ActiveFaults::new(&history.header),
-            slowdowns: BTreeMap::new(),
-            delays: BTreeMap::new(),
-        };
-        for event in &history.events {
-            tracker.advance(event.at);
-            tracker.record(event);
-        }
-        tracker.releases
-    }
-
-    /// Returns how late the holder's release was when it caught up with the end of `period`. Returns `None` if it never
-    /// did: there was no release, it was lost, or the lease has outlived it.
-    pub fn lateness(&self, period: &UnusedLease) -> Option<Span> {
-        let until = self.cut_off_at.map_or(period.until, |end| period.until.min(end));
-        let releases = self.all.get(&(period.holder, period.lock))?;
-        let release = releases[..releases.partition_point(|release| release.since <= until)].last()?;
-        let last = release.trips.iter().find(|trip| trip.arrived_at >= until && release.since >= period.granted_at)?;
-        let mut moving =
-            Vec::from_iter(release.trips.iter().map(|trip| (trip.sent_at, trip.sent_at + trip.moving_time())));
-        moving.sort();
-        let (mut lateness, mut reached) = (Span::ZERO, period.from);
-        for (from, until) in moving {
-            lateness += from.min(last.arrived_at).since(reached);
-            reached = reached.max(until);
-        }
-        Some(lateness + last.arrived_at.since(reached))
-    }
-}
-
-impl Trip {
-    fn moving_time(&self) -> Span {
-        self.arrived_at.since(self.sent_at + self.held_up)
-    }
-}
-
 /// What is known of a message of a release that is on its way.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 struct OpenTrip {
     lock: LockId,
     /// The position of its release in [`Releases::all`].
@@ -97,54 +62,51 @@ struct OpenTrip {
     held_up: Span,
 }
 
-struct Tracker {
-    now: Time,
-    releases: Releases,
-    transit: Transit,
-    open: BTreeMap<Route, OpenTrip>,
-    /// The lock that each client began to release last, unless it has begun an acquire since.
-    releasing: BTreeMap<ClientId, LockId>,
-    faults: ActiveFaults,
-    slowdowns: BTreeMap<NodeId, Span>,
-    /// The end of the latest delay of a request on each link. On a connection, later requests wait behind it.
-    delays: BTreeMap<(ClientId, NodeId), Time>,
-}
-
-impl Tracker {
-    fn advance(&mut self, to: Time) {
-        let elapsed = to.since(self.now);
-        for message @ Message { route: route @ (client, ..), leg, .. } in self.transit.iter() {
-            let is_unread = leg == Leg::Reply && self.faults.contains(ActiveFault::Paused(client));
-            if is_unread || message.is_partitioned(&self.faults) {
-                self.open.entry(route).and_modify(|trip| trip.held_up += elapsed);
+impl Releases {
+    /// Advances time from `state.now` to `until`.
+    pub fn elapse(&mut self, state: &RunState, until: Time) {
+        for message @ Message { route: route @ (client, ..), leg, .. } in state.transit.iter() {
+            let is_unread = leg == Leg::Reply && state.faults.contains(ActiveFault::Paused(client));
+            if is_unread || message.is_partitioned(&state.faults) {
+                self.hold_up(route, until.since(state.now));
             }
         }
-        self.now = self.now.max(to);
     }
 
-    fn record(&mut self, event: &Event) {
-        self.faults.step(event);
-        if let Some(route) = self.transit.step(&event.kind, &self.faults) {
-            self.arrive(route);
+    pub fn step(&mut self, before: &RunState, event: &EventKind) {
+        let now = before.now;
+        self.open.retain(|route, _| before.transit.find(*route).is_some());
+        if let Some(message) = before.transit.arrival(event) {
+            self.arrive(message.route, now);
         }
-        match event.kind {
+        match *event {
             EventKind::Client { client, event: ClientEvent::Lock { lock, ref event } } => match event {
-                LockEvent::Releasing | LockEvent::AcquireFailed { .. } => self.begin_release(client, lock),
+                LockEvent::Releasing | LockEvent::AcquireFailed { .. } => self.begin_release(client, lock, now),
                 LockEvent::Acquiring => _ = self.releasing.remove(&client),
                 _ => {}
             },
-            EventKind::Sent { client, node, request, phase, .. } => self.send((client, node, request), phase),
-            EventKind::Fault(ref fault) => self.record_fault(fault),
-            EventKind::End(EndReason::TimeLimit | EndReason::EventLimit) => self.cut_off(),
+            EventKind::Sent { client, node, request, phase, .. } => self.send((client, node, request), phase, now),
+            EventKind::Fault(ref fault) => self.record_fault(before, fault),
+            EventKind::End(EndReason::TimeLimit | EndReason::EventLimit) => self.cut_off(now),
             _ => {}
         }
-        self.open.retain(|route, _| self.transit.find(*route).is_some());
     }
 
-    fn record_fault(&mut self, fault: &FaultEvent) {
+    /// Returns how late the holder's release of `lock` was when it caught up with the end of `period`. Returns `None`
+    /// if it never did: there was no release, it was lost, or the lease has outlived it.
+    pub fn lateness(&self, period: &UnusedLease, lock: LockId) -> Option<Span> {
+        let until = self.cut_off_at.map_or(period.until, |end| period.until.min(end));
+        let releases = self.all.get(&(period.holder, lock))?;
+        let latest = releases[..releases.partition_point(|release| release.since <= until)].last()?;
+        let is_for_this_lease = latest.since >= period.granted_at;
+        let caught_up_at = latest.trips.iter().map(|trip| trip.arrived_at).find(|arrival| *arrival >= until)?;
+        is_for_this_lease.then(|| latest.standstill(period.from, caught_up_at))
+    }
+
+    fn record_fault(&mut self, state: &RunState, fault: &FaultEvent) {
         match *fault {
             FaultEvent::Request { client, to: Machine::Node(node), request, fault: MessageFault::Delayed(by) } => {
-                self.delays.insert((client, node), self.now + by);
+                self.delays.insert((client, node), state.now + by);
                 self.hold_up((client, node, request), by);
             }
             FaultEvent::Reply { client, to: Machine::Node(node), request, fault: MessageFault::Delayed(by) } => {
@@ -153,7 +115,7 @@ impl Tracker {
             // A server that is slow for all clients is only farther away. A request is held up once the others are not.
             FaultEvent::Slowed { machine: Machine::Node(node), by } => {
                 let relief = self.slowdowns.insert(node, by).unwrap_or_default() - by;
-                for Message { route: route @ (_, to, _), leg, .. } in Vec::from_iter(self.transit.iter()) {
+                for Message { route: route @ (_, to, _), leg, .. } in state.transit.iter() {
                     if to == node && leg != Leg::Reply {
                         self.hold_up(route, relief);
                     }
@@ -167,37 +129,55 @@ impl Tracker {
         self.open.entry(route).and_modify(|trip| trip.held_up += by);
     }
 
-    fn begin_release(&mut self, client: ClientId, lock: LockId) {
-        let release = Release { since: self.now, trips: Vec::new() };
-        self.releases.all.entry((client, lock)).or_default().push(release);
+    fn begin_release(&mut self, client: ClientId, lock: LockId, now: Time) {
+        self.all.entry((client, lock)).or_default().push(Release { since: now, trips: Vec::new() });
         self.releasing.insert(client, lock);
     }
 
-    fn send(&mut self, route @ (client, ..): Route, phase: Phase) {
+    fn send(&mut self, route @ (client, ..): Route, phase: Phase, now: Time) {
         // A restarted client uses the same ids again.
         self.open.remove(&route);
         let Some(&lock) = self.releasing.get(&client).filter(|_| phase == Phase::Release) else { return };
-        let release = self.releases.all[&(client, lock)].len() - 1;
-        self.open.insert(route, OpenTrip { lock, release, sent_at: self.now, held_up: Span::ZERO });
+        let release = self.all[&(client, lock)].len() - 1;
+        self.open.insert(route, OpenTrip { lock, release, sent_at: now, held_up: Span::ZERO });
     }
 
     /// Ends the trip of a message. After a request, that of the reply begins.
-    fn arrive(&mut self, route @ (client, node, _): Route) {
+    fn arrive(&mut self, route @ (client, node, _): Route, now: Time) {
         let Some(trip @ OpenTrip { lock, release, sent_at, held_up }) = self.open.remove(&route) else { return };
-        let now = self.now;
         let not_overtaken = self.delays.get(&(client, node)).filter(|end| **end <= now);
         let held_up = not_overtaken.map_or(held_up, |end| held_up.max(end.since(sent_at)));
-        let releases = self.releases.all.entry((client, lock)).or_default();
+        let releases = self.all.entry((client, lock)).or_default();
         releases[release].trips.push(Trip { sent_at, arrived_at: now, held_up });
         self.open.insert(route, OpenTrip { sent_at: now, held_up: Span::ZERO, ..trip });
     }
 
     /// Ends the trips that the end of the run interrupts. They count as late only by what has held them up so far.
-    fn cut_off(&mut self) {
-        self.releases.cut_off_at = Some(self.now);
-        self.delays.values_mut().for_each(|end| *end = self.now.min(*end));
+    fn cut_off(&mut self, now: Time) {
+        self.cut_off_at = Some(now);
+        self.delays.values_mut().for_each(|end| *end = now.min(*end));
         for route in Vec::from_iter(self.open.keys().copied()) {
-            self.arrive(route);
+            self.arrive(route, now);
         }
+    }
+}
+
+impl Release {
+    /// Returns the part of the time from `from` to `until` in which none of its messages was moving.
+    fn standstill(&self, from: Time, until: Time) -> Span {
+        let mut moves = Vec::from_iter(self.trips.iter().map(|trip| (trip.sent_at, trip.sent_at + trip.moving_time())));
+        moves.sort();
+        let (mut standstill, mut moved_until) = (Span::ZERO, from);
+        for (start, end) in moves {
+            standstill += start.min(until).since(moved_until);
+            moved_until = moved_until.max(end);
+        }
+        standstill + until.since(moved_until)
+    }
+}
+
+impl Trip {
+    fn moving_time(&self) -> Span {
+        self.arrived_at.since(self.sent_at + self.held_up)
     }
 }
