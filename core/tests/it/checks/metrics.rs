@@ -48,9 +48,9 @@ fn lease_with_pending_reply_is_not_orphaned() {
         []
     );
     // A release that a fault holds up does leave the lease unused. A paused holder has not abandoned it.
-    run.pauses(A, 2_000).at(2_005).resumes(A).grant_ends(1, GrantEnd::Removed, Some(A));
+    run.pauses(A, 2).at(7).resumes(A).grant_ends(1, GrantEnd::Removed, Some(A));
     let unused = check(&run.finish()).unused_leases.into_iter().map(|it| (it.absence, it.from, it.until));
-    assert_eq!(Vec::from_iter(unused), [(locklab_core::checker::Absence::Hangs, Time(5_000), Time(2_005_000))]);
+    assert_eq!(Vec::from_iter(unused), [(locklab_core::checker::Absence::Hangs, Time(5_000), Time(7_000))]);
 }
 
 #[test]

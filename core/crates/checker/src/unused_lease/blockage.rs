@@ -31,7 +31,8 @@ impl Blockage {
     /// one that was there at the end.
     fn of(wait: LockWait, leases: &[UnusedLease]) -> Option<Blockage> {
         let end = wait.until();
-        let candidates = leases.iter().filter(|lease| lease.lock == wait.lock && !lease.is_shared_with_user);
+        let candidates =
+            leases.iter().filter(|lease| lease.lock == wait.lock && !lease.is_shared_with_user && !lease.is_brief());
         let blockages = candidates.map(|&lease| Blockage { lease, wait }).filter(|blockage| {
             let UnusedLease { holder, absence, from, until, .. } = blockage.lease;
             // A client does not wait behind its own pause, or behind the lease that it leaves by giving up.

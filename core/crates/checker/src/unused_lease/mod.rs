@@ -10,7 +10,7 @@
 //! | `orphan_intervals` | is abandoned |
 //! | [`Blockage`] | is unused for any reason, and keeps a client out |
 //!
-//! The last two ignore a holder that is soon back, and a [`release`] that is on time.
+//! The last two ignore a [`release`] that is on time. The last also ignores a holder or a release that is a little late.
 
 mod blockage;
 pub use blockage::Blockage;

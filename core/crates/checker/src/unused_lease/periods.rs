@@ -40,6 +40,9 @@ pub struct UnusedLease {
     pub is_ended_by_holder: bool,
     /// Whether another reader was using the lock at the end of the period, so that it was taken in any case.
     pub is_shared_with_user: bool,
+    /// For how long the holder's release stood still, if the period ended while that release was under way.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lateness: Option<Span>,
 }
 
 impl UnusedLease {
@@ -49,20 +52,23 @@ impl UnusedLease {
     }
 
     /// Returns whether the holder was soon back, or its release was about on time.
-    fn is_brief(&self, releases: &Releases) -> bool {
+    pub(super) fn is_brief(&self) -> bool {
         let absence = self.length().filter(|_| self.is_ended_by_holder);
-        absence.into_iter().chain(releases.lateness(self, self.lock)).any(|delay| delay <= BRIEF_ABSENCE)
+        absence.into_iter().chain(self.lateness).any(|delay| delay <= BRIEF_ABSENCE)
     }
 }
 
 /// Collects the [`UnusedLease`]s of a run.
 ///
-/// Every lease is unused while its release travels to the server. That does not count, nor does a brief absence.
+/// Every lease is unused while its release travels to the server. That does not count, unless the release is late.
+/// Nor does a brief absence in which no fault occurs: that is the time that a real process takes between two steps.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct UnusedLeases {
     open: BTreeMap<(LockId, GrantId), UnusedLease>,
     closed: Vec<UnusedLease>,
     releases: Releases,
+    /// The time of each fault and each failed request, in order.
+    disturbances: Vec<Time>,
     /// How each client last left the critical section of each lock.
     exits: BTreeMap<(ClientId, LockId), LeaveReason>,
     granted_after_crash: BTreeSet<(LockId, GrantId)>,
@@ -82,6 +88,7 @@ impl UnusedLeases {
     pub fn step(&mut self, before: &RunState, event: &EventKind) {
         self.releases.step(before, event);
         match *event {
+            EventKind::Fault(_) | EventKind::RequestFailed { .. } => self.disturbances.push(before.now),
             EventKind::Client { client, event: ClientEvent::Left { lock, reason, .. } } => {
                 self.exits.insert((client, lock), reason);
             }
@@ -113,10 +120,18 @@ impl UnusedLeases {
         for lease in state.leases.iter().filter(|lease| lease.is_valid(state.now)) {
             self.extend(state, lease, if state.is_cut_off() { Time::NEVER } else { lease.expiry() });
         }
-        self.closed.extend(self.open.into_values());
-        self.closed.retain(|period| !period.is_brief(&self.releases));
-        self.closed.sort_by_key(|period| period.from);
-        self.closed
+        let periods = self.closed.iter().chain(self.open.values());
+        let periods =
+            periods.map(|period| UnusedLease { lateness: self.releases.lateness(period, period.lock), ..*period });
+        let mut periods = Vec::from_iter(periods.filter(|period| !self.is_routine(period)));
+        periods.sort_by_key(|period| period.from);
+        periods
+    }
+
+    fn is_routine(&self, period: &UnusedLease) -> bool {
+        let next_disturbance = self.disturbances.get(self.disturbances.partition_point(|at| *at < period.from));
+        let is_disturbed = next_disturbance.is_some_and(|at| *at <= period.until);
+        period.lateness == Some(Span::ZERO) || (period.is_brief() && !is_disturbed)
     }
 
     /// Notes that `lease` stays as it is now up to `until`.
@@ -147,6 +162,7 @@ impl UnusedLeases {
             until,
             is_ended_by_holder: false,
             is_shared_with_user,
+            lateness: None,
         };
         self.open.insert((lock, grant), period);
     }
