@@ -17,7 +17,7 @@ use locklab_history::{
 use smallvec::{SmallVec, smallvec};
 
 use crate::data_session::DataSession;
-use crate::transit::Transit;
+use crate::transit::{Route, Transit};
 
 /// A critical section in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -64,6 +64,8 @@ pub struct ClientState {
     pub exited: bool,
     /// The phase (such as acquire or release) of the client's last executed command.
     pub phase: Option<Phase>,
+    /// The request that this command belongs to.
+    last_executed: Option<Route>,
     /// The critical sections that the client has left, oldest first.
     past_sections: SmallVec<[CriticalSection; 2]>,
 }
@@ -110,7 +112,7 @@ pub struct RunState {
     pub leases: ActiveLeases,
     /// The faults that are in effect.
     pub faults: ActiveFaults,
-    /// Only what a time limit interrupts is judged by these, so the state hash leaves them out.
+    /// The state hash leaves these out, because that of the simulator covers every message.
     pub(crate) transit: Transit,
     /// The reason that the run ended, once it has.
     pub end_reason: Option<EndReason>,
@@ -159,9 +161,10 @@ impl RunState {
             sections.for_each(|section| section.has_late_request = true);
         }
         match &event.kind {
-            EventKind::Executed { client: Some(client), phase, .. } => {
-                if let Some(client) = self.clients.get_mut(usize::from(client.0)) {
+            EventKind::Executed { client: Some(id), node, request, phase, .. } => {
+                if let Some(client) = self.clients.get_mut(usize::from(id.0)) {
                     client.phase = Some(*phase);
+                    client.last_executed = request.map(|request| (*id, *node, request));
                 }
             }
             EventKind::Effect(effect) => {
@@ -172,10 +175,13 @@ impl RunState {
                 }
             }
             EventKind::Client { client, event } => self.on_client_event(*client, event),
-            EventKind::Grant { lock, event: GrantEvent::Granted { grant, holder, .. } } => {
+            EventKind::Grant { lock, event: GrantEvent::Granted { grant, holder, dead_entry, .. } } => {
                 // An acquire that was in flight can outlive its sender.
                 if self.faults.contains(ActiveFault::Crashed(*holder)) {
                     self.leases.orphan(*holder, self.now);
+                }
+                if let Some(requested) = self.acquire_in_execution(*holder).filter(|_| dead_entry.is_none()) {
+                    self.leases.attribute(*lock, *grant, requested);
                 }
                 self.on_grant(*lock, *grant, *holder)
             }
@@ -323,6 +329,7 @@ impl RunState {
                 (
                     self.grant_age(id, lease.grant),
                     lease.holder,
+                    lease.requested,
                     lease.mode,
                     remaining,
                     lease.holder_crashed_at.is_some(),
@@ -344,13 +351,25 @@ impl RunState {
     /// Returns whether the holder is still waiting for the reply to the acquire that created `lease`.
     pub fn is_reply_pending(&self, lease: &ActiveLease) -> bool {
         lease.dead_entry.is_none()
-            && self.section(lease.holder, lease.lock).is_none()
-            && self.acquiring_since(lease.holder, lease.lock).is_some_and(|since| since <= lease.since)
+            && !self.is_in_section_of(lease)
+            && self.acquiring_since(lease.holder, lease.requested).is_some_and(|since| since <= lease.since)
+    }
+
+    /// Returns whether the holder is in a critical section that `lease` covers.
+    pub(crate) fn is_in_section_of(&self, lease: &ActiveLease) -> bool {
+        [lease.lock, lease.requested].into_iter().any(|lock| self.section(lease.holder, lock).is_some())
     }
 
     /// Returns the start of the client's acquire of `lock`, if one is in progress.
     pub fn acquiring_since(&self, client: ClientId, lock: LockId) -> Option<Time> {
         self.client(client)?.waiting.filter(|waiting| waiting.lock == lock)?.acquiring_since
+    }
+
+    /// Returns the lock that a client is acquiring, if a server is executing a command of that acquire.
+    fn acquire_in_execution(&self, client: ClientId) -> Option<LockId> {
+        let client = self.client(client)?;
+        self.transit.find(client.last_executed?).filter(|message| message.phase == Phase::Acquire)?;
+        Some(client.waiting?.lock)
     }
 
     /// Returns the number of clients whose acquire is older. Only this order matters, not the start times.
@@ -458,10 +477,14 @@ impl ClientState {
 
     /// Returns whether the client believes that it never got `lease`, or that it has lost it.
     pub(crate) fn has_given_up(&self, lease: &ActiveLease) -> bool {
-        let last_section = self.past_sections.iter().rfind(|section| section.lock == lease.lock);
+        let last_section = self.past_sections.iter().rfind(|section| section.lock == lease.requested);
+        let has_used = |section: &CriticalSection| match section.lock == lease.lock {
+            true => section.grant == Some(lease.grant),
+            false => section.since >= lease.since,
+        };
         match self.belief {
             Belief::Held => false,
-            Belief::NeverHeld => last_section.is_none_or(|section| section.grant != Some(lease.grant)),
+            Belief::NeverHeld => !last_section.is_some_and(has_used),
             Belief::Lost => true,
         }
     }

@@ -16,6 +16,8 @@ use crate::wire::{ClientId, LockId};
 pub struct ActiveLease {
     /// The lock.
     pub lock: LockId,
+    /// The lock that the holder asked for. That is `lock`, unless one statement has locked several rows.
+    pub requested: LockId,
     /// The grant that created the lease.
     pub grant: GrantId,
     /// The holder.
@@ -61,8 +63,17 @@ impl ActiveLeases {
         match *event {
             EventKind::Grant { lock, event: GrantEvent::Granted { grant, holder, mode, expires_at, dead_entry } } => {
                 let holder_crashed_at = (dead_entry == Some(DeadEntry::Crashed)).then_some(now);
-                let lease =
-                    ActiveLease { lock, grant, holder, mode, since: now, expires_at, holder_crashed_at, dead_entry };
+                let lease = ActiveLease {
+                    lock,
+                    requested: lock,
+                    grant,
+                    holder,
+                    mode,
+                    since: now,
+                    expires_at,
+                    holder_crashed_at,
+                    dead_entry,
+                };
                 self.0.insert(self.partition_point(|other| other.lock <= lock), lease);
             }
             EventKind::Grant { lock, event: GrantEvent::ExpiryChanged { grant, expires_at, .. } } => {
@@ -82,6 +93,13 @@ impl ActiveLeases {
     pub fn orphan(&mut self, client: ClientId, now: Time) {
         for lease in self.0.iter_mut().filter(|lease| lease.holder == client) {
             lease.holder_crashed_at.get_or_insert(now);
+        }
+    }
+
+    /// Notes that a lease has come with its holder's acquire of the lock `requested`.
+    pub fn attribute(&mut self, lock: LockId, grant: GrantId, requested: LockId) {
+        for lease in self.0.iter_mut().filter(|lease| (lease.lock, lease.grant) == (lock, grant)) {
+            lease.requested = requested;
         }
     }
 

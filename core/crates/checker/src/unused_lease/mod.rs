@@ -56,7 +56,7 @@ impl RunState {
     /// lease that it left behind.
     pub fn absence(&self, lease: &ActiveLease) -> Option<Absence> {
         let Some(holder) = self.client(lease.holder) else { return Some(Absence::Died) };
-        let is_wanted = self.section(lease.holder, lease.lock).is_some() || self.is_reply_pending(lease);
+        let is_wanted = self.is_in_section_of(lease) || self.is_reply_pending(lease);
         if self.is_kept_by_statement(lease) {
             None
         } else if lease.holder_crashed_at.is_some() {

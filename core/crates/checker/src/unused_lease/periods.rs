@@ -40,7 +40,9 @@ pub struct UnusedLease {
     pub is_ended_by_holder: bool,
     /// Whether another reader was using the lock at the end of the period, so that it was taken in any case.
     pub is_shared_with_user: bool,
-    /// For how long the holder's release stood still, if the period ended while that release was under way.
+    /// The lock whose release would end the period. That is `lock`, unless the lease came with another.
+    pub awaited_release: LockId,
+    /// For how long that release stood still, if the period ended while it was under way.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lateness: Option<Span>,
 }
@@ -72,8 +74,6 @@ pub(crate) struct UnusedLeases {
     /// How each client last left the critical section of each lock.
     exits: BTreeMap<(ClientId, LockId), LeaveReason>,
     granted_after_crash: BTreeSet<(LockId, GrantId)>,
-    /// The leases that came with the acquire of another lock, as with a statement that locks a range of rows.
-    incidental: BTreeSet<(LockId, GrantId)>,
 }
 
 impl UnusedLeases {
@@ -100,16 +100,9 @@ impl UnusedLeases {
             {
                 self.granted_after_crash.insert((lock, grant));
             }
-            EventKind::Grant { lock, event: GrantEvent::Granted { grant, holder, dead_entry: None, .. } }
-                if before.client(holder).and_then(|it| it.waiting).is_some_and(|wait| wait.lock != lock) =>
-            {
-                self.incidental.insert((lock, grant));
-            }
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, by, .. } } => {
                 let Some(period) = self.open.remove(&(lock, grant)) else { return };
-                let is_ended_by_holder = by == Some(period.holder);
-                let is_part_of_other_lock = self.incidental.remove(&(lock, grant)) && is_ended_by_holder;
-                self.closed.extend((!is_part_of_other_lock).then_some(UnusedLease { is_ended_by_holder, ..period }));
+                self.closed.push(UnusedLease { is_ended_by_holder: by == Some(period.holder), ..period });
             }
             _ => {}
         }
@@ -121,8 +114,7 @@ impl UnusedLeases {
             self.extend(state, lease, if state.is_cut_off() { Time::NEVER } else { lease.expiry() });
         }
         let periods = self.closed.iter().chain(self.open.values());
-        let periods =
-            periods.map(|period| UnusedLease { lateness: self.releases.lateness(period, period.lock), ..*period });
+        let periods = periods.map(|period| UnusedLease { lateness: self.releases.lateness(period), ..*period });
         let mut periods = Vec::from_iter(periods.filter(|period| !self.is_routine(period)));
         periods.sort_by_key(|period| period.from);
         periods
@@ -136,7 +128,7 @@ impl UnusedLeases {
 
     /// Notes that `lease` stays as it is now up to `until`.
     fn extend(&mut self, state: &RunState, lease: &ActiveLease, until: Time) {
-        let ActiveLease { lock, grant, holder, .. } = *lease;
+        let ActiveLease { lock, requested, grant, holder, .. } = *lease;
         let absence = state.absence(lease);
         let is_shared_with_user =
             lease.mode == Mode::Shared && state.leases.of(lock).iter().any(|other| state.absence(other).is_none());
@@ -156,12 +148,13 @@ impl UnusedLeases {
             granted_at: lease.since,
             holder,
             absence,
-            exit: self.exits.get(&(holder, lock)).copied(),
+            exit: self.exits.get(&(holder, requested)).copied(),
             is_granted_after_crash: self.granted_after_crash.contains(&(lock, grant)),
             from: state.now,
             until,
             is_ended_by_holder: false,
             is_shared_with_user,
+            awaited_release: requested,
             lateness: None,
         };
         self.open.insert((lock, grant), period);

@@ -92,11 +92,11 @@ impl Releases {
         }
     }
 
-    /// Returns how late the holder's release of `lock` was when it caught up with the end of `period`. Returns `None`
-    /// if it never did: there was no release, it was lost, or the lease has outlived it.
-    pub fn lateness(&self, period: &UnusedLease, lock: LockId) -> Option<Span> {
+    /// Returns how late the holder's release was when it caught up with the end of `period`. Returns `None` if it never
+    /// did: there was no release, it was lost, or the lease has outlived it.
+    pub fn lateness(&self, period: &UnusedLease) -> Option<Span> {
         let until = self.cut_off_at.map_or(period.until, |end| period.until.min(end));
-        let releases = self.all.get(&(period.holder, lock))?;
+        let releases = self.all.get(&(period.holder, period.awaited_release))?;
         let latest = releases[..releases.partition_point(|release| release.since <= until)].last()?;
         let is_for_this_lease = latest.since >= period.granted_at;
         let caught_up_at = latest.trips.iter().map(|trip| trip.arrived_at).find(|arrival| *arrival >= until)?;
