@@ -51,6 +51,8 @@ pub struct ClientState {
     /// One critical section for each lock that the client believes it holds.
     pub sections: SmallVec<[CriticalSection; 1]>,
     pub waiting: Option<Waiting>,
+    /// The lock of the unlock that has not returned.
+    pub(crate) unlocking: Option<LockId>,
     repeats_acquire: bool,
     belief: Belief,
     /// The start of its latest run.
@@ -384,6 +386,7 @@ impl RunState {
             |lock: LockId, locks: &[LockState]| locks.get(usize::from(lock.0))?.latest_by_client[usize::from(id.0)];
         let Some(client) = self.clients.get_mut(usize::from(id.0)) else { return };
         client.data.on_client_event(event);
+        client.unlocking.take_if(|_| matches!(event, ClientEvent::Step { .. }));
         match event {
             ClientEvent::Started { .. } => (client.exited, client.started_at) = (false, now),
             ClientEvent::Entered { lock, hold, mode } => {
@@ -429,9 +432,16 @@ impl RunState {
                 client.statements = client.statements.saturating_sub(1);
             }
             ClientEvent::Lock { event: LockEvent::Lost, .. } => client.belief = Belief::Lost,
-            ClientEvent::Lock { event: LockEvent::Releasing, .. } if client.belief == Belief::Lost => {
-                client.belief = Belief::Held
+            ClientEvent::Lock { lock, event: LockEvent::Releasing } => {
+                client.unlocking = Some(*lock);
+                if client.belief == Belief::Lost {
+                    client.belief = Belief::Held;
+                }
             }
+            ClientEvent::Lock {
+                event: LockEvent::Released | LockEvent::ReleasedNested { .. } | LockEvent::ReleaseFailed { .. },
+                ..
+            } => client.unlocking = None,
             ClientEvent::Finished { .. } => client.exit(),
             _ => {}
         }
@@ -490,7 +500,7 @@ impl ClientState {
     }
 
     fn exit(&mut self) {
-        (self.waiting, self.exited) = (None, true);
+        (self.waiting, self.unlocking, self.exited) = (None, None, true);
         self.data = DataSession::default();
         self.leave(|_| true);
     }

@@ -35,6 +35,9 @@ fn explain_unused_lease(trace: &Trace, unused: &UnusedLease) -> Option<Text> {
     let has_lost_session =
         matches!(lease.ended_by, Some((GrantEnd::Lost, _))) && trace.header.service() == ServiceKind::Database;
     Some(match (unused.absence, trace.term_length(term).map(|ttl| Rounded(ttl).span())) {
+        _ if unused.is_in_inner_unlock => {
+            tr!("{name} waits for the reply to an unlock before it takes its next step.", name)
+        }
         (Absence::Hangs, Some(_)) if is_renewed && trace.header.has_watchdog => describe_renewed_hang(&name),
         (Absence::Hangs, None) => tr!("The lock has no TTL, so a pause of {name} does not free it.", name),
         (_, None) if has_lost_session => tr!("The lock stayed taken until {name}'s database session ended.", name),

@@ -67,6 +67,9 @@ pub(super) fn describe_holder(lease: &UnusedLease, header: &Header) -> Text {
         Absence::GaveUp => tr!("{name}'s failed acquire left the lock taken", name),
         Absence::Died if lease.is_granted_after_crash => tr!("the lock went to {name} after its crash", name),
         Absence::Died => tr!("{name} crashed while holding the lock", name),
+        Absence::Hangs if lease.is_in_inner_unlock => {
+            tr!("{name} kept the lock while it waited for an inner unlock", name)
+        }
         Absence::Hangs if lease.length().is_none() => tr!("{name} hung while holding the lock", name),
         Absence::Hangs => tr!("{name} was paused while holding the lock", name),
     }

@@ -44,14 +44,15 @@ pub enum Absence {
     GaveUp,
     /// It has crashed. After a restart, it knows nothing of the lease.
     Died,
-    /// It is paused, or its work hangs, in the run that got the lease. So it may yet use or release it.
+    /// It is paused, its work hangs, or it waits for an inner unlock to return, in the run that got the lease. So it may
+    /// yet use or release it.
     Hangs,
 }
 
 impl RunState {
     /// Returns why nobody uses `lease`, or `None` if it is in use.
     ///
-    /// It is in use while its running holder is in the critical section or awaits the reply that grants it, and while
+    /// It is in use while its running holder works in the critical section or awaits the reply that grants it, and while
     /// it [covers a statement](RunState::is_kept_by_statement). A holder that asks for the lock anew does not use the
     /// lease that it left behind.
     pub fn absence(&self, lease: &ActiveLease) -> Option<Absence> {
@@ -64,7 +65,7 @@ impl RunState {
         } else if self.is_paused(lease.holder) && (is_wanted || holder.is_in_run_of(lease)) {
             Some(Absence::Hangs)
         } else if is_wanted {
-            None
+            holder.unlocking.map(|_| Absence::Hangs)
         } else if lease.dead_entry.is_some() || holder.has_given_up(lease) {
             Some(Absence::GaveUp)
         } else {

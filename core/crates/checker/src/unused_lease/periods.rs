@@ -40,7 +40,10 @@ pub struct UnusedLease {
     pub is_ended_by_holder: bool,
     /// Whether another reader was using the lock at the end of the period, so that it was taken in any case.
     pub is_shared_with_user: bool,
-    /// The lock whose release would end the period. That is `lock`, unless the lease came with another.
+    /// Whether the holder hangs in an *inner unlock*: that of another lock, or of a reentrant acquisition.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_in_inner_unlock: bool,
+    /// The lock whose release would end the period: that of the inner unlock, or else the one that the holder asked for.
     pub awaited_release: LockId,
     /// For how long that release stood still, if the period ended while it was under way.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -95,6 +98,11 @@ impl UnusedLeases {
             EventKind::Client { client, event: ClientEvent::Lock { lock, event: LockEvent::AcquireFailed { .. } } } => {
                 self.exits.remove(&(client, lock));
             }
+            // Each inner unlock is on time or late by itself.
+            EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::Releasing, .. } } => {
+                let ended = self.open.extract_if(.., |_, period| period.holder == client && period.is_in_inner_unlock);
+                self.closed.extend(ended.map(|(_, period)| UnusedLease { is_ended_by_holder: true, ..period }));
+            }
             EventKind::Grant { lock, event: GrantEvent::Granted { grant, holder, dead_entry, .. } }
                 if dead_entry == Some(DeadEntry::Crashed) || before.faults.contains(ActiveFault::Crashed(holder)) =>
             {
@@ -130,11 +138,14 @@ impl UnusedLeases {
     fn extend(&mut self, state: &RunState, lease: &ActiveLease, until: Time) {
         let ActiveLease { lock, requested, grant, holder, .. } = *lease;
         let absence = state.absence(lease);
+        let unlocking = state.client(holder).and_then(|it| it.unlocking);
+        let inner_unlock = unlocking.filter(|_| absence == Some(Absence::Hangs) && !state.is_paused(holder));
         let is_shared_with_user =
             lease.mode == Mode::Shared && state.leases.of(lock).iter().any(|other| state.absence(other).is_none());
         if let Some(period) = self.open.get_mut(&(lock, grant)) {
             // What becomes of a holder that has abandoned its lease already is not why the lease is unused.
-            if absence.is_some_and(|absence| absence == period.absence || period.absence != Absence::Hangs) {
+            let is_same = (absence, inner_unlock.is_some()) == (Some(period.absence), period.is_in_inner_unlock);
+            if is_same || (absence.is_some() && period.absence != Absence::Hangs) {
                 (period.until, period.is_shared_with_user) = (until, is_shared_with_user);
                 return;
             }
@@ -154,7 +165,8 @@ impl UnusedLeases {
             until,
             is_ended_by_holder: false,
             is_shared_with_user,
-            awaited_release: requested,
+            is_in_inner_unlock: inner_unlock.is_some(),
+            awaited_release: inner_unlock.unwrap_or(requested),
             lateness: None,
         };
         self.open.insert((lock, grant), period);

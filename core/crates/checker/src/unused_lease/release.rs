@@ -97,7 +97,9 @@ impl Releases {
     pub fn lateness(&self, period: &UnusedLease) -> Option<Span> {
         let until = self.cut_off_at.map_or(period.until, |end| period.until.min(end));
         let releases = self.all.get(&(period.holder, period.awaited_release))?;
-        let latest = releases[..releases.partition_point(|release| release.since <= until)].last()?;
+        // At the end of an inner unlock, the next one may begin.
+        let begun_by = if period.is_in_inner_unlock { period.from } else { until };
+        let latest = releases[..releases.partition_point(|release| release.since <= begun_by)].last()?;
         let is_for_this_lease = latest.since >= period.granted_at;
         let caught_up_at = latest.trips.iter().map(|trip| trip.arrived_at).find(|arrival| *arrival >= until)?;
         is_for_this_lease.then(|| latest.standstill(period.from, caught_up_at))
