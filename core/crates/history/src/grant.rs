@@ -50,8 +50,8 @@ impl GrantEvent {
     }
 }
 
-/// A place in a lock's queue for which nobody waits any more, by what became of its client. That client knows nothing
-/// of a grant to it, even if it has asked for the lock again.
+/// A place in a lock's queue, or an acquire on its way, for which nobody waits any more, by what became of its client.
+/// That client knows nothing of a grant to it, even if it has asked for the lock again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum DeadEntry {

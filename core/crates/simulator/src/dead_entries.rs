@@ -1,11 +1,12 @@
-//! Remembers the [`DeadEntry`]s in the queues of etcd and ZooKeeper.
+//! Recognizes the grants that go to a [`DeadEntry`].
 //!
-//! Such an entry stays until its session ends, and gets the lock in its turn. If its client is in the queue again by
-//! then, nothing else in the history would show that the grant is not for that client's new entry.
+//! An entry in a queue of etcd or ZooKeeper stays until its session ends, and gets the lock in its turn. A request to
+//! any server can arrive after its sender's crash. If the client is asking again by then, nothing else in the history
+//! would show that the grant is not for its new request.
 
 use locklab_history::wire::{ClientId, LockId, NodeId, RequestId};
 use locklab_history::{DeadEntry, GrantEvent};
-use locklab_locks::HolderRule;
+use locklab_locks::{ChangeCause, HolderRule};
 
 use super::Backend;
 use super::backend::RecordChange;
@@ -24,36 +25,42 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
     }
 
-    /// Notes the entries that are among the `changes` of a request, if its sender has stopped waiting for it.
-    pub(super) fn abandon_late_entries(
+    /// Applies the `changes` of a client's request, for which its sender may have stopped waiting.
+    pub(super) fn apply_request_changes(
         &mut self,
         (client, incarnation, request): (ClientId, u32, RequestId),
         node: NodeId,
-        changes: &[RecordChange],
+        changes: Vec<RecordChange>,
     ) {
-        if !self.plan.holder_rules.iter().any(|rule| matches!(rule, HolderRule::Oldest { .. })) {
-            return;
-        }
         let sender = self.client(client);
-        let reason = if !sender.up || sender.incarnation != incarnation {
-            DeadEntry::Crashed
+        if !sender.up || sender.incarnation != incarnation {
+            self.crashed_sender = Some(client);
+            self.abandon_new_entries(node, &changes, DeadEntry::Crashed);
         } else if sender.outstanding.iter().all(|(id, _)| *id != request) {
-            DeadEntry::GaveUp
-        } else {
-            return;
-        };
-        let node = self.node(node);
-        let created = changes.iter().filter(|change| !node.records.contains_key(change.key.as_ref()));
-        node.dead_entries.extend(created.filter_map(|change| Some((change.record.as_ref()?.generation, reason))));
+            // Outside a queue, the client's next attempt may yet recognize the key as its own.
+            self.abandon_new_entries(node, &changes, DeadEntry::GaveUp);
+        }
+        self.apply_changes(node, changes, ChangeCause::Command(Some(client)));
+        self.crashed_sender = None;
     }
 
     /// Completes `event`, if it grants `lock` to a dead entry.
     pub(super) fn mark_dead_entry(&self, lock: usize, event: &mut GrantEvent) {
-        if let GrantEvent::Granted { grant, dead_entry, .. } = event
+        if let GrantEvent::Granted { grant, holder, dead_entry, .. } = event
             && let Some((_, ownership)) = self.grants[lock].active().find(|(active, _)| active == grant)
         {
             let (node, generation) = ownership.lease_id;
-            *dead_entry = self.nodes[usize::from(node.0)].dead_entries.get(&generation).copied();
+            let in_queue = self.nodes[usize::from(node.0)].dead_entries.get(&generation).copied();
+            *dead_entry = in_queue.or((self.crashed_sender == Some(*holder)).then_some(DeadEntry::Crashed));
+        }
+    }
+
+    /// Notes that nobody waits for the entries that `changes` add to a queue.
+    fn abandon_new_entries(&mut self, node: NodeId, changes: &[RecordChange], reason: DeadEntry) {
+        if self.plan.holder_rules.iter().any(|rule| matches!(rule, HolderRule::Oldest { .. })) {
+            let node = self.node(node);
+            let created = changes.iter().filter(|change| !node.records.contains_key(change.key.as_ref()));
+            node.dead_entries.extend(created.filter_map(|change| Some((change.record.as_ref()?.generation, reason))));
         }
     }
 }

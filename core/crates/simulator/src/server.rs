@@ -102,8 +102,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         });
         let is_moved = reply.as_ref().is_some_and(|reply| reply.error_code() == Some("MOVED"));
         self.emit_effects();
-        self.abandon_late_entries((client, incarnation, request), node, &changes);
-        self.apply_changes(node, changes, ChangeCause::Command(Some(client)));
+        self.apply_request_changes((client, incarnation, request), node, changes);
         self.update_offset(node, offset);
         // A fault may strike between the execution and the reply. Note the state before it, to see what it changes.
         self.client(client).just_reset = 0;

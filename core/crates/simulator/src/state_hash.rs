@@ -73,10 +73,11 @@ impl<S: Sink> World<Model, S> {
             data: DataState { standalone, versions, expiries, blocked, slowdowns },
             armed,
             matcher,
-            triggered: _,     // Empty between steps.
-            command_count: _, // Only compared within a step.
-            event_count: _,   // Only reported.
-            reordered_at: _,  // Only decides what a choice costs.
+            triggered: _,      // Empty between steps.
+            command_count: _,  // Only compared within a step.
+            event_count: _,    // Only reported.
+            reordered_at: _,   // Only decides what a choice costs.
+            crashed_sender: _, // `None` between steps.
             adversary,
         } = self;
         let hasher = &mut OldRequestHasher::new(hasher, nodes.len());

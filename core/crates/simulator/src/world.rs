@@ -53,6 +53,8 @@ pub struct World<B, S> {
     pub(super) matcher: TriggerMatcher,
     /// The actions whose trigger has fired, each with its delay. [`World::inject_triggered`] carries them out.
     pub(super) triggered: Vec<(Action, Span)>,
+    /// Set while a server executes a request of a process that has crashed since it sent it. `None` between steps.
+    pub(super) crashed_sender: Option<ClientId>,
     pub(super) command_count: u64,
     /// The number of events emitted so far.
     pub(super) event_count: u32,
@@ -105,6 +107,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             armed,
             matcher: TriggerMatcher::default(),
             triggered: Vec::new(),
+            crashed_sender: None,
             command_count: 0,
             event_count: 0,
             reordered_at: None,

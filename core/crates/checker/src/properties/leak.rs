@@ -12,8 +12,8 @@ use std::sync::Arc;
 use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, Command, LockId};
 use locklab_history::{
-    ClientEvent, EndReason, Event, EventKind, FaultEvent, GrantEnd, GrantEvent, GrantId, Header, LeaveReason,
-    LockEvent, LockFailure, LossReason, NodeRole, Phase,
+    ClientEvent, DeadEntry, EndReason, Event, EventKind, FaultEvent, GrantEnd, GrantEvent, GrantId, Header,
+    LeaveReason, LockEvent, LockFailure, LossReason, NodeRole, Phase,
 };
 
 use crate::evidence::ViolationLog;
@@ -198,6 +198,7 @@ impl LeakMonitor {
 
     fn on_grant_event(&mut self, state: &RunState, lock: LockId, event: &GrantEvent) {
         match *event {
+            GrantEvent::Granted { dead_entry: Some(DeadEntry::Crashed), .. } => {}
             GrantEvent::Granted { grant, holder, .. } if state.section(holder, lock).is_none() => {
                 let stage = if state.acquiring_since(holder, lock).is_some() {
                     Stage::Acquiring { answered: false, resent: false }
