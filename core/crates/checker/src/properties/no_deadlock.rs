@@ -114,14 +114,17 @@ impl NoDeadlockMonitor {
     }
 
     /// Judges what is left at the end of the run.
-    fn finish(&mut self, state: &RunState, reason: EndReason) {
+    fn finish(&mut self, state: &RunState) {
+        state.leases.iter().for_each(|lease| self.check_abandoned(state, lease, Time::NEVER));
+        self.check_cycles(state, Time::NEVER, None);
+    }
+
+    /// Like [`Self::finish`], but leaves the leases that are changing hands undecided.
+    fn finish_at_time_limit(&mut self, state: &RunState) {
         let mut settled = state.clone();
-        if reason == EndReason::TimeLimit {
-            settled.leases.retain(|lease| !self.is_changing_hands(state, lease));
-        }
+        settled.leases.retain(|lease| !self.is_changing_hands(state, lease));
         self.is_in_doubt |= settled.leases.len() < state.leases.len();
-        settled.leases.iter().for_each(|lease| self.check_abandoned(&settled, lease, Time::NEVER));
-        self.check_cycles(&settled, Time::NEVER, None);
+        self.finish(&settled);
     }
 
     /// Records a violation that lasts until `until`, if `lease` is abandoned and keeps a client out.
@@ -228,7 +231,8 @@ impl PropertyMonitor for NoDeadlockMonitor {
                 self.refused.remove(lock);
                 self.unnoticed.remove(&(*lock, *grant));
             }
-            EventKind::End(reason @ (EndReason::Idle | EndReason::TimeLimit)) => self.finish(before, *reason),
+            EventKind::End(EndReason::Idle) => self.finish(before),
+            EventKind::End(EndReason::TimeLimit) => self.finish_at_time_limit(before),
             _ => {}
         }
     }
@@ -247,6 +251,7 @@ impl PropertyMonitor for NoDeadlockMonitor {
         for lock in &self.refused {
             (lock, state.leases.of(*lock).iter().any(|lease| self.clearances.has_outlasted_holder(lease))).hash(hasher);
         }
+        self.unnoticed.iter().for_each(|&(lock, grant)| (lock, state.grant_age(lock, grant)).hash(hasher));
         self.reentries.iter().for_each(|reentry| reentry.hash(hasher));
     }
 }
