@@ -120,10 +120,12 @@ pub fn refused(server: impl Display, reply: &str) -> LiveError {
 
 /// Reports an error reply during a run, of a server that was a master when the run began.
 pub fn refused_in_run(server: impl Display, reply: &str) -> LiveError {
-    match error_code(reply) {
-        "READONLY" | "MASTERDOWN" | "UNBLOCKED" => failed_over(server),
-        _ => refused(server, reply),
-    }
+    if is_from_replica(reply) { failed_over(server) } else { refused(server, reply) }
+}
+
+/// Returns whether an error reply comes from a replica, or from a master that has just become one.
+fn is_from_replica(reply: &str) -> bool {
+    matches!(error_code(reply), "READONLY" | "MASTERDOWN" | "UNBLOCKED")
 }
 
 /// Returns whether an error reply is due to the server's state or configuration, and not to the command.
@@ -140,7 +142,7 @@ fn reply_hint(reply: &str) -> Option<Text> {
         }
         "NOPERM" => tr!("the ACL rules `~locklab:* &locklab:* +@all -@dangerous` are enough for a run; \
              if this user has `~team:* &team:*` instead, run with `--key-prefix team:`"),
-        "READONLY" | "MASTERDOWN" | "UNBLOCKED" => master_hint(),
+        _ if is_from_replica(reply) => master_hint(),
         "CLUSTERDOWN" => cluster_down_hint(),
         "MOVED" | "ASK" | "TRYAGAIN" => {
             tr!("retry after the failover or resharding; if there is none, give the keys of a transaction one hash tag")
