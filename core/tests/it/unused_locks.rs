@@ -210,6 +210,16 @@ fn a_time_limit_tells_an_unlock_that_may_yet_arrive_from_one_that_is_lost() {
 }
 
 #[test]
+fn an_unlock_that_is_late_at_the_time_limit_is_not_said_to_have_failed() {
+    let text = "
+        time_limit = '5s'
+        lock = { kind = 'token-lua', ttl = '1m' }
+        fault = [{ delay = 'request', at = 'A.before-unlock', by = '20s' }]
+        client = [{ name = 'A', work = '1s' }, { name = 'B', work = '1s', starts = '500ms' }]";
+    assert!(answer(text).contains("A's unlock had not arrived, and B was still waiting"), "{}", answer(text));
+}
+
+#[test]
 fn a_client_that_is_cut_off_does_not_stand_for_everybody() {
     let text = "
         time_limit = '1m'

@@ -61,6 +61,9 @@ pub(super) fn describe_holder(lease: &UnusedLease, header: &Header) -> Text {
         Absence::Finished if has_unlocked && lease.is_ended_by_holder => {
             tr!("{name}'s unlock arrived late", name)
         }
+        Absence::Finished if has_unlocked && lease.length().is_none() && lease.lateness.is_some() => {
+            tr!("{name}'s unlock had not arrived", name)
+        }
         Absence::Finished if has_unlocked => tr!("{name}'s unlock did not free the lock", name),
         Absence::Finished => tr!("{name} finished without unlocking", name),
         Absence::GaveUp if lease.exit.is_some() => tr!("{name} gave the lock up as lost without releasing it", name),
