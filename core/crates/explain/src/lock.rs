@@ -46,7 +46,8 @@ fn describe_contention(explainer: &mut Explainer, call: Call) -> Option<Text> {
     let client = call.client;
     let lock = explainer.state.client(client)?.waiting?.lock;
     let leases = explainer.state.leases.of(lock);
-    let own = leases.iter().find(|lease| lease.holder == client).and_then(|own| trace.leases.find(lock, own.grant));
+    let own_lease = leases.iter().find(|lease| lease.holder == client).copied();
+    let own = own_lease.and_then(|own| trace.leases.find(lock, own.grant));
     let mut holders: Vec<ClientId> = leases.iter().map(|lease| lease.holder).collect();
     holders.dedup();
     let lock_key = trace.header.locks.get(usize::from(lock.0))?.key.as_str();
@@ -66,6 +67,9 @@ fn describe_contention(explainer: &mut Explainer, call: Call) -> Option<Text> {
     let name = trace.name(client);
     let key = names::key_suffix(trace.header, lock);
     Some(match own {
+        Some(_) if own_lease.is_some_and(|lease| lease.holder_crashed_at.is_some()) => {
+            tr!("{name}'s acquire met the key{key} of its crashed process", name, key)
+        }
         Some(_) => tr!("{name}'s acquire met its own key{key}", name, key),
         None => tr!(
             "{name} tried to acquire the lock{key} while {holders} held it",

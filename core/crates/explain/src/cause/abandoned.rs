@@ -4,7 +4,9 @@
 
 use locklab_checker::{Manner, Property};
 use locklab_history::time::{Rounded, Span};
-use locklab_history::{ClientEvent, EventKind, FaultEvent, Lease, LeaveReason, LockEvent, NEVER};
+use locklab_history::{
+    ClientEvent, DeadEntry, EventKind, FaultEvent, GrantEvent, Lease, LeaveReason, LockEvent, NEVER,
+};
 use locklab_i18n::tr;
 
 use super::analysis::Analysis;
@@ -123,7 +125,7 @@ fn departure(trace: &Trace, lease: &Lease) -> Departure {
     let earlier_hold = trace.hold_at(lease.holder, Some(lease.lock), lease.start).filter(|hold| {
         trace.lock_events(lease.holder, hold.entered..lease.start).all(|(_, event)| *event != LockEvent::Acquiring)
     });
-    let start = earlier_hold.map_or(lease.start, |hold| hold.entered);
+    let start = crash_before_grant(trace, lease).or(earlier_hold.map(|hold| hold.entered)).unwrap_or(lease.start);
     for (position, kind) in trace.events(start..lease.end) {
         let at = trace.time(position);
         match *kind {
@@ -155,4 +157,15 @@ fn departure(trace: &Trace, lease: &Lease) -> Departure {
         }
     }
     Departure { kind: CauseKind::Abandoned, clause: tr!("{name} never released the lock", name).into() }
+}
+
+/// Returns the position of the holder's crash, if `lease` was granted to the process that it had ended.
+fn crash_before_grant(trace: &Trace, lease: &Lease) -> Option<usize> {
+    let EventKind::Grant { event: GrantEvent::Granted { dead_entry: Some(DeadEntry::Crashed), .. }, .. } =
+        trace.history.events[lease.start].kind
+    else {
+        return None;
+    };
+    let crash = trace.faults(0..lease.start).rfind(|it| *it.event == FaultEvent::Crashed { client: lease.holder })?;
+    Some(crash.position)
 }

@@ -107,24 +107,25 @@ impl<'a> CallIndex<'a> {
     pub fn new(history: &'a History) -> CallIndex<'a> {
         let mut calls: Vec<Call> = Vec::new();
         let mut origins = BTreeMap::new();
-        let mut requests: BTreeMap<(ClientId, RequestId), usize> = BTreeMap::new();
+        // A restarted client uses the same ids again, while a request from before its crash may still be on its way.
+        let mut requests: BTreeMap<(ClientId, RequestId), Vec<usize>> = BTreeMap::new();
         // A command's effects directly follow its execution. This is the call that the next such event belongs to.
         let mut executing: Option<usize> = None;
         for (position, event) in history.events.iter().enumerate() {
             let previous = executing.take();
             match event.kind {
                 EventKind::Sent { client, node, request, phase, location, ref command } => {
-                    requests.insert((client, request), calls.len());
+                    requests.entry((client, request)).or_default().push(calls.len());
                     calls.push(Call { location, ..new_call(client, node, phase, command, position) });
                 }
                 EventKind::Executed { client: Some(client), node, request, phase, ref command, ref reply } => {
-                    let sent = request.and_then(|request| requests.get(&(client, request)).copied());
+                    let sent = request.and_then(|request| requests.get(&(client, request))).map_or(&[][..], |it| it);
                     let call = new_call(client, node, phase, command, position);
                     let execution = Call { reply: reply.as_deref(), executed: position, ..call };
                     executing = Some(record_execution(&mut calls, sent, execution));
                 }
                 EventKind::Received { client, request, ref reply, .. } => {
-                    if let Some(index) = requests.get(&(client, request)) {
+                    if let Some(index) = requests.get(&(client, request)).and_then(|sent| sent.last()) {
                         let call = &mut calls[*index];
                         call.received = position;
                         call.reply = call.reply.or(Some(&**reply));
@@ -136,7 +137,7 @@ impl<'a> CallIndex<'a> {
                     reason: LossReason::Disconnected | LossReason::TimedOut | LossReason::Cancelled,
                     ..
                 } => {
-                    if let Some(index) = requests.get(&(client, request)) {
+                    if let Some(index) = requests.get(&(client, request)).and_then(|sent| sent.last()) {
                         calls[*index].failed = position;
                     }
                 }
@@ -185,11 +186,10 @@ fn new_call(client: ClientId, node: NodeId, phase: Phase, command: &Command, sen
     }
 }
 
-/// Merges `execution` into the call that sent it, `calls[sent]`, or else adds it as a new call. Returns its index.
-fn record_execution<'a>(calls: &mut Vec<Call<'a>>, sent: Option<usize>, mut execution: Call<'a>) -> usize {
-    if let Some(index) = sent
-        && calls[index].command == execution.command
-    {
+/// Merges `execution` into the call that sent it, one of `sent`, or else adds it as a new call. Returns its index.
+fn record_execution<'a>(calls: &mut Vec<Call<'a>>, sent: &[usize], mut execution: Call<'a>) -> usize {
+    let candidates = sent.iter().copied().filter(|index| calls[*index].command == execution.command);
+    if let Some(index) = candidates.max_by_key(|index| calls[*index].executed == NEVER) {
         let original = calls[index];
         execution.location = original.location;
         // Only the first execution is merged. That of a duplicated request becomes a call of its own.
