@@ -157,7 +157,16 @@ fn waiting_time(trace: &Trace, lease: &Lease, since: usize, section: &Range<usiz
     head_start
         + acquiring
         + resource_time(trace, holder, working.clone(), |access| access != Access::Work)
-        + trace.delayed_time(holder, working)
+        + trace.delayed_time(holder, working.clone()).max(unlocking_time(trace, holder, working))
+}
+
+/// Returns how long a running client waited within `range` for its unlocks to return.
+fn unlocking_time(trace: &Trace, holder: ClientId, range: Range<usize>) -> Span {
+    let unlocks = trace.operations.iter().filter(|it| (it.client, it.phase) == (holder, Phase::Release));
+    let waits = unlocks.map(|unlock| unlock.start.max(range.start)..unlock.end.min(range.end));
+    waits
+        .filter(|wait| !wait.is_empty())
+        .fold(Span::ZERO, |total, wait| total + (trace.span(wait.clone()) - trace.stopped_time(holder, wait)))
 }
 
 /// Returns how long a running client waited within `range` for the requests whose kind `counts`.
