@@ -1,10 +1,10 @@
 //! Tests "Lock left behind" by experiment: the same design runs with and without a fault.
 
 use locklab_core::api::{self, RunSpec, ScenarioSource};
-use locklab_core::checker::{self, Blockage, LockWait, WaitOutcome};
+use locklab_core::checker::{self, Blockage, LockWait, Property, WaitOutcome};
 use locklab_core::history::{EventKind, GrantEvent, GrantId, History};
 use locklab_core::time::{Span, Time};
-use locklab_core::wire::ClientId;
+use locklab_core::wire::{ClientId, LockId};
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::RngSeed;
@@ -59,20 +59,121 @@ impl Design {
              ]",
             slow.unwrap_or_default()
         );
-        let result = api::run(&RunSpec::new(ScenarioSource::new("test", &text))).unwrap();
-        result.checked().unwrap().history.clone()
+        simulate(&text)
     }
+}
+
+/// A holds one or two locks for 3 s, far within their leases, and B asks for `y`.
+#[derive(Clone, Debug)]
+struct Program {
+    lock: &'static str,
+    server: &'static str,
+    steps: &'static str,
+    /// One way, in milliseconds.
+    latency: u64,
+    rival_starts: u64,
+    rival_wait: &'static str,
+}
+
+fn programs() -> impl Strategy<Value = Program> {
+    const SINGLE: &str = "'lock y', '3s', 'unlock y'";
+    const NESTED: &str = "'lock y', 'lock x', '3s', 'unlock x', 'unlock y'";
+    const REENTERED: &str = "'lock y', 'lock y', 'lock y', '3s', 'unlock y', 'unlock y', 'unlock y'";
+    const OTHER_ROW: &str = "'lock x', '3s', 'unlock x'";
+    let kinds = select(
+        &[
+            ("token-lua", "redis", NESTED),
+            ("redisson", "redis", REENTERED),
+            ("etcd", "etcd", SINGLE),
+            ("etcd", "etcd", NESTED),
+            ("zookeeper", "zookeeper", SINGLE),
+            ("zookeeper", "zookeeper", NESTED),
+            ("advisory-lock", "database", NESTED),
+            ("advisory-lock", "database", REENTERED),
+            ("lock-row", "database", SINGLE),
+            ("for-update", "database", SINGLE),
+            ("for-update-range", "database", OTHER_ROW),
+        ][..],
+    );
+    (kinds, select(&[0, 1, 40, 700][..]), 0..8000_u64, select(&["0s", "1m"][..])).prop_map(
+        |((lock, server, steps), latency, asks, rival_wait)| {
+            // A has the lock by then.
+            let rival_starts = 8 * latency + 1 + asks;
+            Program { lock, server, steps, latency, rival_starts, rival_wait }
+        },
+    )
+}
+
+impl Program {
+    /// After a late inner unlock, the others are on time, and the last second of a stall is not worth telling.
+    fn grace(&self) -> Span {
+        let has_inner_unlock = self.steps.matches("unlock").count() > 1;
+        if has_inner_unlock { Span::from_millis(1000 + 4 * self.latency) } else { Span::ZERO }
+    }
+
+    fn run(&self, fault: &str) -> History {
+        let Program { lock, server, steps, latency, rival_starts, rival_wait } = self;
+        let fault = fault.replace("redis", server);
+        // `FOR UPDATE` always blocks.
+        let wait = if lock.starts_with("for-update") { String::new() } else { format!(", wait = '{rival_wait}'") };
+        simulate(&format!(
+            "title = 'test'
+             lock = {{ kind = '{lock}', ttl = '1m', keys = ['x', 'y'] }}
+             resource.kind = 'work'
+             network.link = [{{ between = ['A', '{server}'], latency = '{latency}ms' }}]
+             fault = [{fault}]
+             client = [
+                 {{ name = 'A', steps = [{steps}] }},
+                 {{ name = 'B', steps = ['lock y', '1ms', 'unlock y'], starts = '{rival_starts}ms'{wait} }},
+                 {{ name = 'C', steps = ['20s'] }},
+             ]"
+        ))
+    }
+}
+
+fn simulate(text: &str) -> History {
+    let result = api::run(&RunSpec::new(ScenarioSource::new("test", text))).unwrap();
+    result.checked().unwrap().history.clone()
 }
 
 fn blockage(history: &History) -> Option<Blockage> {
     checker::check(history).blockage(history)
 }
 
-fn end_of_first_lease(history: &History) -> Time {
-    let is_end =
-        |kind: &EventKind| matches!(kind, EventKind::Grant { event: GrantEvent::Ended { grant: GrantId(1), .. }, .. });
+/// Returns whether the first lease of B's lock has lasted longer than `without_fault`, at B's expense. Its last `grace`
+/// does not count.
+fn has_fault_kept_rival_out(history: &History, without_fault: &History, grace: Span) -> bool {
+    let wait = LockWait::find_all(history).into_iter().find(|wait| wait.client == ClientId(1)).unwrap();
+    let extra = end_of_first_lease(without_fault, wait.lock)
+        ..Time(end_of_first_lease(history, wait.lock).0.saturating_sub(grace.0));
+    match wait.outcome {
+        WaitOutcome::Granted => extra.end.since(extra.start.max(wait.since)) > Span::from_millis(100),
+        _ => extra.contains(&wait.until()),
+    }
+}
+
+fn end_of_first_lease(history: &History, of: LockId) -> Time {
+    let is_end = |kind: &EventKind| matches!(*kind, EventKind::Grant { lock, event: GrantEvent::Ended { grant: GrantId(1), .. } } if lock == of);
     history.events.iter().find(|event| is_end(&event.kind)).map_or(Time::NEVER, |event| event.at)
 }
+
+/// These hold up no unlock by more than a moment.
+const HARMLESS_FAULTS: &[&str] = &[
+    "",
+    "{ pause = 'C', at = 'A.release-sent', for = '5s' }",
+    "{ delay = 'request', at = 'A.before-unlock', by = '1ms' }",
+    "{ delay = 'request', at = 'A.before-unlock', by = '30ms' }",
+];
+
+/// These keep A's lease in place for at least 3 s longer, unless it expires.
+const SERIOUS_FAULTS: &[&str] = &[
+    "{ crash = 'A', at = 'A.acquired + 10ms' }",
+    "{ drop = 'request', at = 'A.before-unlock' }",
+    "{ delay = 'request', at = 'A.before-unlock', by = '3s' }",
+    "{ delay = 'request', at = 'A.before-unlock', by = '1m' }",
+    "{ partition = 'A', from = 'redis', at = 'A.before-unlock', for = '1m' }",
+    "{ partition = 'A', from = 'redis', silent = true, at = 'A.before-unlock', for = '3s' }",
+];
 
 proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::with_cases(64) })]
@@ -80,36 +181,90 @@ proptest! {
     #[test]
     fn an_unlock_that_is_on_time_leaves_no_lock_behind_however_long_it_travels(
         design in designs(),
-        fault in select(&[
-            "",
-            "{ pause = 'C', at = 'A.release-sent', for = '5s' }",
-            "{ delay = 'request', at = 'A.before-unlock', by = '1ms' }",
-            "{ delay = 'request', at = 'A.before-unlock', by = '30ms' }",
-        ][..]),
+        program in programs(),
+        fault in select(HARMLESS_FAULTS),
     ) {
         prop_assert_eq!(blockage(&design.run(fault)), None);
+        prop_assert_eq!(blockage(&program.run(fault)), None);
     }
 
     #[test]
     fn a_fault_that_keeps_the_lock_from_a_rival_is_told(
         design in designs().prop_filter("one message must matter", |design| design.lock != "redlock"),
-        fault in select(&[
-            "{ crash = 'A', at = 'A.acquired + 10ms' }",
-            "{ drop = 'request', at = 'A.before-unlock' }",
-            "{ delay = 'request', at = 'A.before-unlock', by = '3s' }",
-            "{ delay = 'request', at = 'A.before-unlock', by = '1m' }",
-            "{ partition = 'A', from = 'redis', at = 'A.before-unlock', for = '1m' }",
-            "{ partition = 'A', from = 'redis', silent = true, at = 'A.before-unlock', for = '3s' }",
-        ][..]),
+        program in programs(),
+        fault in select(SERIOUS_FAULTS),
     ) {
         let history = design.run(fault);
-        let extra = end_of_first_lease(&design.run(""))..end_of_first_lease(&history);
-        let wait = LockWait::find_all(&history).into_iter().find(|wait| wait.client == ClientId(1)).unwrap();
-        let is_kept_out = match wait.outcome {
-            WaitOutcome::Granted => extra.end.since(extra.start.max(wait.since)) > Span::from_millis(100),
-            _ => extra.contains(&wait.until()),
-        };
-        prop_assert!(!is_kept_out || blockage(&history).is_some());
+        prop_assert!(!has_fault_kept_rival_out(&history, &design.run(""), Span::ZERO) || blockage(&history).is_some());
+
+        let history = program.run(fault);
+        // After a lost inner unlock, the holder hangs until its lease expires, or its hold count never reaches 0.
+        let report = checker::check(&history);
+        let is_told = blockage(&history).is_some()
+            || report.violated().any(|property| matches!(property, Property::NoOverrun | Property::NoLeak));
+        prop_assert!(!has_fault_kept_rival_out(&history, &program.run(""), program.grace()) || is_told);
+    }
+}
+
+#[test]
+fn a_holder_that_hangs_in_an_inner_unlock_has_stalled() {
+    let text = "
+        lock = { kind = 'token-lua', ttl = '1m', keys = ['x', 'y'] }
+        fault = [{ partition = 'A', from = 'redis', silent = true, at = 'A.before-unlock', for = '15s' }]
+        client = [
+            { name = 'A', steps = ['lock x', 'lock y', '1s', 'unlock y', 'unlock x'] },
+            { name = 'B', steps = ['lock x', '1s', 'unlock x'], starts = '500ms' },
+        ]";
+    let line = "Holder stalled: A kept the lock while it waited for an inner unlock, and B waited 15.5 s";
+    assert_eq!(answer(text).lines().next(), Some(line));
+}
+
+#[test]
+fn a_lease_that_runs_out_in_an_inner_unlock_is_not_blamed_on_the_work() {
+    let text = "
+        lock = { kind = 'token-lua', ttl = '1m', keys = ['x', 'y'] }
+        fault = [{ drop = 'request', at = 'A.before-unlock' }]
+        client = [
+            { name = 'A', steps = ['lock x', 'lock y', '1s', 'unlock y', 'unlock x'] },
+            { name = 'B', steps = ['lock x', '1s', 'unlock x'], starts = '500ms' },
+        ]";
+    assert!(answer(text).contains("waiting for replies, and its 1 min lease expired"), "{}", answer(text));
+}
+
+#[test]
+fn a_row_that_came_with_another_lock_is_in_use_as_long_as_that_lock() {
+    let first_line = |lock: &str, rest: &str| {
+        let answer = answer(&format!(
+            "lock = {{ kind = 'for-update-range', keys = ['x', 'y'], {lock} }}
+             resource.kind = 'work'
+             {rest}
+             client = [
+                 {{ name = 'A', steps = ['lock x', '5s', 'unlock x'] }},
+                 {{ name = 'B', steps = ['lock y', '1s', 'unlock y'], starts = '1s' }},
+             ]"
+        ));
+        answer.lines().next().unwrap().to_owned()
+    };
+    assert_eq!(first_line("timeout = '1s'", ""), "Request failed: B's request timed out");
+    let interrupted = first_line("", "time_limit = '3s'");
+    assert!(!interrupted.starts_with("Lock"), "{interrupted}");
+    let late = first_line("", "fault = [{ delay = 'request', at = 'A.before-unlock', by = '15s' }]");
+    assert_eq!(late, "Lock left behind: A's unlock arrived late, and B waited 19 s");
+}
+
+#[test]
+fn a_key_that_arrives_after_a_restart_is_that_of_the_dead_process() {
+    for lock in ["lock-row", "setnx-del", "token-lua"] {
+        let answer = answer(&format!(
+            "lock.kind = '{lock}'
+             fault = [
+                 {{ delay = 'request', client = 'A', at = '0s', by = '1500ms' }},
+                 {{ crash = 'A', at = '100ms', restart_after = '100ms' }},
+             ]
+             client = [{{ name = 'A', work = '1s' }}, {{ name = 'H', work = '1400ms', starts = '50ms' }}]"
+        ));
+        assert!(answer.contains(": the lock went to A after its crash, and its own next request"), "{answer}");
+        assert!(!answer.contains("own key") && !answer.contains("reply"), "{answer}");
     }
 }
 
