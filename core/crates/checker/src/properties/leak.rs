@@ -68,7 +68,7 @@ struct WatchedLease {
     repeats: usize,
     /// The acquire replies since the expiry was last set, up to [`POLLING_REPLIES`]. Always 0 for a quorum lock.
     replies: u8,
-    /// The release commands that have been sent but not executed. Unlike [`RunState::transit`], this includes lost ones.
+    /// The release commands that have been sent but not executed. Unlike those in transit, this includes lost ones.
     undelivered: u8,
 }
 

@@ -10,7 +10,8 @@
 //! | `orphan_intervals` | is abandoned |
 //! | [`Blockage`] | is unused for any reason, and keeps a client out |
 //!
-//! The last two ignore a [`release`] that is on time. The last also ignores a holder or a release that is a little late.
+//! The last two ignore a [`release`] that is on time. The last also ignores one that is a little late, and a holder
+//! that is soon back.
 
 mod blockage;
 pub use blockage::Blockage;
@@ -44,17 +45,17 @@ pub enum Absence {
     GaveUp,
     /// It has crashed. After a restart, it knows nothing of the lease.
     Died,
-    /// It is paused, its work hangs, or it waits for an inner unlock to return, in the run that got the lease. So it may
-    /// yet use or release it.
+    /// It is paused, its work hangs, or it waits for an inner unlock to return, in the run that got the lease. So it
+    /// may yet use or release it.
     Hangs,
 }
 
 impl RunState {
     /// Returns why nobody uses `lease`, or `None` if it is in use.
     ///
-    /// It is in use while its running holder works in the critical section or awaits the reply that grants it, and while
-    /// it [covers a statement](RunState::is_kept_by_statement). A holder that asks for the lock anew does not use the
-    /// lease that it left behind.
+    /// It is in use while its running holder works in the critical section or awaits the reply that grants it, and
+    /// while it [covers a statement](RunState::is_kept_by_statement). A holder that asks for the lock anew does not use
+    /// the lease that it left behind.
     pub fn absence(&self, lease: &ActiveLease) -> Option<Absence> {
         let Some(holder) = self.client(lease.holder) else { return Some(Absence::Died) };
         let is_wanted = self.is_in_section_of(lease) || self.is_reply_pending(lease);

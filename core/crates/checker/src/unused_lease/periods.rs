@@ -43,7 +43,7 @@ pub struct UnusedLease {
     /// Whether the holder hangs in an *inner unlock*: that of another lock, or of a reentrant acquisition.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_in_inner_unlock: bool,
-    /// The lock whose release would end the period: that of the inner unlock, or else the one that the holder asked for.
+    /// The lock whose release would end the period: that of the inner unlock, or else the one that was asked for.
     pub awaited_release: LockId,
     /// For how long that release stood still, if the period ended while it was under way.
     #[serde(default, skip_serializing_if = "Option::is_none")]
