@@ -419,3 +419,19 @@ fn the_new_entry_of_a_client_that_is_back_is_not_dead() {
         assert_eq!([restarted, retried], ["No violations"; 2]);
     }
 }
+
+#[test]
+fn a_key_that_a_restarted_client_has_taken_over_is_in_use() {
+    let crashes = [
+        "{ crash = 'A', at = '500ms', restart_after = '2s' }",
+        "{ delay = 'request', client = 'A', at = '0s', by = '2s' }, { crash = 'A', at = '500ms', restart_after = '2s' }",
+    ];
+    for crash in crashes {
+        let answer = answer(&format!(
+            "lock = {{ kind = 'spring-registry', token = 'per-client' }}
+             fault = [{crash}]
+             client = [{{ name = 'A', work = '3s' }}, {{ name = 'B', work = '1s', starts = '3s' }}]"
+        ));
+        assert_eq!(answer, "No violations");
+    }
+}

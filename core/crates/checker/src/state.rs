@@ -422,8 +422,9 @@ impl RunState {
             ClientEvent::Step { step } if !matches!(step, ClientStep::Lock { .. }) => {
                 client.waiting.take_if(|waiting| waiting.acquiring_since.is_none());
             }
-            ClientEvent::Lock { event: LockEvent::Acquired { .. } | LockEvent::Reentered { .. }, .. } => {
-                (client.waiting, client.belief) = (None, Belief::Held)
+            ClientEvent::Lock { lock, event: LockEvent::Acquired { .. } | LockEvent::Reentered { .. } } => {
+                (client.waiting, client.belief) = (None, Belief::Held);
+                latest(*lock, &self.locks).into_iter().for_each(|grant| self.leases.adopt(*lock, grant));
             }
             ClientEvent::Work(WorkEvent::Started { place: WorkPlace::Database(_), .. }) => {
                 client.statements = client.statements.saturating_add(1);

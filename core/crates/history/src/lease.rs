@@ -96,6 +96,13 @@ impl ActiveLeases {
         }
     }
 
+    /// Notes that a restarted holder has taken over the lease of its dead process, as it can with a fixed owner token.
+    pub fn adopt(&mut self, lock: LockId, grant: GrantId) {
+        for lease in self.0.iter_mut().filter(|lease| (lease.lock, lease.grant) == (lock, grant)) {
+            (lease.holder_crashed_at, lease.dead_entry) = (None, None);
+        }
+    }
+
     /// Notes that a lease has come with its holder's acquire of the lock `requested`.
     pub fn attribute(&mut self, lock: LockId, grant: GrantId, requested: LockId) {
         for lease in self.0.iter_mut().filter(|lease| (lease.lock, lease.grant) == (lock, grant)) {

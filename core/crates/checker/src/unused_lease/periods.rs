@@ -160,7 +160,8 @@ impl UnusedLeases {
             holder,
             absence,
             exit: self.exits.get(&(holder, requested)).copied(),
-            is_granted_after_crash: self.granted_after_crash.contains(&(lock, grant)),
+            is_granted_after_crash: lease.holder_crashed_at == Some(lease.since)
+                && self.granted_after_crash.contains(&(lock, grant)),
             from: state.now,
             until,
             is_ended_by_holder: false,
