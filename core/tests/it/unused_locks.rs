@@ -435,3 +435,31 @@ fn a_key_that_a_restarted_client_has_taken_over_is_in_use() {
         assert_eq!(answer, "No violations");
     }
 }
+
+/// Runs `clients` with a lock whose statement locks its row and all later ones, of `x`, `y` and `z`.
+fn with_ranges(clients: &[(&str, &str)], rest: &str) -> String {
+    let clients = (0..).zip(["A", "B", "C"]).zip(clients).map(|((index, name), (key, work))| {
+        format!("{{ name = '{name}', steps = ['lock {key}', {work}, 'unlock {key}'], starts = '{}ms' }},", 100 * index)
+    });
+    answer(&format!(
+        "lock = {{ kind = 'for-update-range', keys = ['x', 'y', 'z'] }}
+         resource.kind = 'work'
+         client = [{}]
+         {rest}",
+        String::from_iter(clients)
+    ))
+}
+
+#[test]
+fn a_statement_does_not_wait_for_the_rows_that_it_has_locked() {
+    let blocked = with_ranges(&[("z", "'1s'"), ("x", "'1s'")], "fault = [{ pause = 'A', at = '500ms' }]");
+    let in_flight = with_ranges(&[("x", "'1s', 'lock y', '1s'")], "time_limit = '1100ms'\nnetwork.latency = '20ms'");
+    assert!(!blocked.contains("own lock") && !in_flight.contains("own lock"), "{blocked}\n{in_flight}");
+}
+
+#[test]
+fn a_client_that_never_hears_of_its_grant_does_not_wait_for_itself() {
+    let answer =
+        with_ranges(&[("z", "'1s'"), ("z", "'1s'")], "fault = [{ drop = 'reply', at = 'A.acquire-executed #2' }]");
+    assert_eq!(answer.lines().next(), Some("Lock stuck: A got the lock, but never heard of it"));
+}

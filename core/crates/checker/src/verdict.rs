@@ -112,6 +112,8 @@ pub enum Manner {
     SkippedRuns(u16),
     /// The database ended a deadlock, by taking its lock from one of the clients.
     EndedByDatabase,
+    /// The reply that granted the lease never reached its holder, which went on waiting for it.
+    LostReply,
     /// A guard rejected the request.
     Rejected,
     /// A server or the lock answered the request with an error.

@@ -254,6 +254,9 @@ fn describe(violation: &Violation, report: &Report, header: &Header, clients: &[
         Property::NoDeadlock if violation.grant.is_some() => {
             tr!("{first}'s abandoned lock stays held", first)
         }
+        Property::NoDeadlock if violation.manner == Some(Manner::LostReply) => {
+            tr!("{first} waits for a reply", first)
+        }
         Property::NoDeadlock if clients.len() == 1 => {
             tr!("{first} waits for its own lock", first)
         }

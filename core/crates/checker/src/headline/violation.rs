@@ -152,6 +152,9 @@ fn deadlock(violation: &Violation, names: &[&str], history: &History) -> Text {
         [name] if is_endless && ends_paused(violation.clients[0], history) => {
             tr!("{name} hung while holding the lock", name)
         }
+        [name] if violation.manner == Some(Manner::LostReply) => {
+            tr!("{name} got the lock, but never heard of it", name)
+        }
         [name] => tr!("{name} waited for its own lock", name),
         _ if violation.manner == Some(Manner::EndedByDatabase) => {
             tr!("{names} deadlocked, and the database aborted one of them", names)

@@ -40,6 +40,8 @@ pub struct NoDeadlockMonitor {
     is_in_doubt: bool,
     /// The leases without a TTL whose holders have gone on waiting with no reply on its way.
     unnoticed: BTreeSet<(LockId, GrantId)>,
+    /// The clients that have been granted a lease without a TTL, and have exchanged no message of their acquire since.
+    awaiting_reply: BTreeSet<ClientId>,
     /// How far each holder has come that is acquiring its own lock again.
     reentries: BTreeMap<ClientId, Reentry>,
     /// The intervals in which a client was waiting for an abandoned lock. They only give violations their start times.
@@ -87,6 +89,23 @@ impl NoDeadlockMonitor {
                     self.reentries.remove(client);
                 }
             }
+            _ => {}
+        }
+    }
+
+    fn follow_reply(&mut self, before: &RunState, event: &EventKind) {
+        match *event {
+            EventKind::Grant { lock, event: GrantEvent::Granted { holder, expires_at: None, .. } }
+                if before.acquiring_since(holder, lock).is_some() =>
+            {
+                self.awaiting_reply.insert(holder);
+            }
+            EventKind::Sent { client, phase: Phase::Acquire, .. }
+            | EventKind::Received { client, phase: Phase::Acquire, .. }
+            | EventKind::Client {
+                client,
+                event: ClientEvent::Lock { event: LockEvent::Acquiring | LockEvent::Acquired { .. }, .. },
+            } => _ = self.awaiting_reply.remove(&client),
             _ => {}
         }
     }
@@ -154,7 +173,11 @@ impl NoDeadlockMonitor {
             let may_reenter = self.reentries.get(&client).is_some_and(|reentry| *reentry != Reentry::KeptOut);
             // A client that is paused in its first acquire has only not yet heard that the lock is its own.
             let may_enter = state.is_paused(client) && !is_reentering(state, client);
+            // A statement that has locked its first row can be blocked at the next.
+            let awaits_reply = cycle == [client] && self.awaiting_reply.contains(&client);
+            let is_blocked = state.transit.of(client, Phase::Acquire).any(|it| !it.is_partitioned(&state.faults));
             if (cycle == [client] && (may_reenter || may_enter))
+                || (awaits_reply && is_blocked)
                 || resolved_by.is_some_and(|by| !cycle.contains(&by.holder))
             {
                 continue;
@@ -165,7 +188,7 @@ impl NoDeadlockMonitor {
             let Some(lock) = waits.map(|waiting| waiting.lock).next() else { continue };
             let is_aborted =
                 self.is_in_database && cycle.len() > 1 && resolved_by.is_some_and(|by| by.expires_at.is_none());
-            let manner = is_aborted.then_some(Manner::EndedByDatabase);
+            let manner = is_aborted.then_some(Manner::EndedByDatabase).or(awaits_reply.then_some(Manner::LostReply));
             let violation = Violation::at(Property::NoDeadlock, since, state.event_count, cycle);
             self.record_violation(Violation { until, manner, ..violation.with_lock(lock) });
         }
@@ -192,6 +215,7 @@ impl PropertyMonitor for NoDeadlockMonitor {
 
     fn step(&mut self, before: &RunState, event: &Event) {
         self.follow_reentry(before, &event.kind);
+        self.follow_reply(before, &event.kind);
         match &event.kind {
             EventKind::Client { event: ClientEvent::Lock { event: LockEvent::Acquiring, .. }, .. }
             | EventKind::Client { event: ClientEvent::Entered { .. }, .. } => self.exercised = true,
@@ -247,7 +271,7 @@ impl PropertyMonitor for NoDeadlockMonitor {
     }
 
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
-        (self.violated, self.exercised, self.is_in_doubt).hash(hasher);
+        (self.violated, self.exercised, self.is_in_doubt, &self.awaiting_reply).hash(hasher);
         for lock in &self.refused {
             (lock, state.leases.of(*lock).iter().any(|lease| self.clearances.has_outlasted_holder(lease))).hash(hasher);
         }
@@ -277,7 +301,10 @@ fn waits_for(state: &RunState, client: ClientId) -> Vec<ClientId> {
         return others.filter(|(_, other)| own.data.waits_for(&other.data)).map(|(id, _)| id).collect();
     };
     let blocks = |lease: &&ActiveLease| {
-        lease.holder_crashed_at.is_none()
+        // A client can ask for a row that its transaction has locked already.
+        let is_own_row = lease.holder == client && lease.requested != lease.lock;
+        !is_own_row
+            && lease.holder_crashed_at.is_none()
             && !state.is_abandoned(lease)
             && (lease.expires_at.is_none() || state.section(lease.holder, waiting.lock).is_some())
     };
