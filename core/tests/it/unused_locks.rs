@@ -463,3 +463,13 @@ fn a_client_that_never_hears_of_its_grant_does_not_wait_for_itself() {
         with_ranges(&[("z", "'1s'"), ("z", "'1s'")], "fault = [{ drop = 'reply', at = 'A.acquire-executed #2' }]");
     assert_eq!(answer.lines().next(), Some("Lock stuck: A got the lock, but never heard of it"));
 }
+
+#[test]
+fn a_pause_holds_nobody_up_while_its_statement_is_blocked() {
+    let paused_until = |end: u32| {
+        let pause = format!("fault = [{{ pause = 'B', at = '2s', for = '{}s' }}]", end - 2);
+        with_ranges(&[("z", "'20s'"), ("x", "'1s'"), ("y", "'1s'")], &pause)
+    };
+    assert_eq!(paused_until(12), "No violations");
+    assert!(paused_until(30).starts_with("Holder stalled: B was paused"), "{}", paused_until(30));
+}

@@ -90,6 +90,9 @@ impl UnusedLeases {
 
     pub fn step(&mut self, before: &RunState, event: &EventKind) {
         self.releases.step(before, event);
+        if let EventKind::Grant { event: GrantEvent::Granted { holder, .. }, .. } = *event {
+            self.forget_pauses_while_blocked(before, holder);
+        }
         match *event {
             EventKind::Fault(_) | EventKind::RequestFailed { .. } => self.disturbances.push(before.now),
             EventKind::Client { client, event: ClientEvent::Left { lock, reason, .. } } => {
@@ -126,6 +129,17 @@ impl UnusedLeases {
         let mut periods = Vec::from_iter(periods.filter(|period| !self.is_routine(period)));
         periods.sort_by_key(|period| period.from);
         periods
+    }
+
+    /// An acquire that gets a further row has been blocked until now, so a pause has not held up its first rows.
+    fn forget_pauses_while_blocked(&mut self, state: &RunState, holder: ClientId) {
+        for lease in
+            state.leases.held_by(holder).filter(|it| it.holder_crashed_at.is_none() && state.is_reply_pending(it))
+        {
+            let key = (lease.lock, lease.grant);
+            self.open.remove(&key);
+            self.closed.retain(|period| (period.lock, period.grant) != key);
+        }
     }
 
     fn is_routine(&self, period: &UnusedLease) -> bool {
