@@ -459,8 +459,10 @@ fn a_statement_does_not_wait_for_the_rows_that_it_has_locked() {
 
 #[test]
 fn a_client_that_never_hears_of_its_grant_does_not_wait_for_itself() {
-    let answer =
-        with_ranges(&[("z", "'1s'"), ("z", "'1s'")], "fault = [{ drop = 'reply', at = 'A.acquire-executed #2' }]");
+    let answer = with_ranges(
+        &[("z", "'1s'"), ("z", "'1s'")],
+        "fault = [{ drop = 'reply', at = 'database.executed SELECT by A' }]",
+    );
     assert_eq!(answer.lines().next(), Some("Lock stuck: A got the lock, but never heard of it"));
 }
 
@@ -472,4 +474,10 @@ fn a_pause_holds_nobody_up_while_its_statement_is_blocked() {
     };
     assert_eq!(paused_until(12), "No violations");
     assert!(paused_until(30).starts_with("Holder stalled: B was paused"), "{}", paused_until(30));
+}
+
+#[test]
+fn a_commit_that_unblocks_a_dead_session_does_not_release_its_rows() {
+    let answer = with_ranges(&[("z", "'20s'"), ("x", "'1s'"), ("y", "'1s'")], "fault = [{ crash = 'B', at = '2s' }]");
+    assert!(answer.starts_with("Lock left behind: B crashed") && !answer.contains("A's release"), "{answer}");
 }

@@ -25,6 +25,7 @@ use std::path::Path;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use locklab_core::locks::is_session_lock;
 use locklab_core::servers::database::sql::{Advisory, AdvisoryKey, SqlStatement};
 use locklab_core::servers::database::{ConnectionMode, DatabaseConfig};
 use locklab_core::servers::{CommandOutcome, Delivery};
@@ -330,8 +331,7 @@ impl LiveService for LivePostgres {
 
     /// Any statement can release locks, but only a write or its commit removes a row.
     fn may_remove(&self, command: &Command, key: &str) -> bool {
-        let is_lock = key.ends_with(" FOR UPDATE") || key.starts_with("advisory/");
-        is_lock || matches!(command.name().as_str(), "UPDATE" | "DELETE" | "COMMIT")
+        is_session_lock(key) || matches!(command.name().as_str(), "UPDATE" | "DELETE" | "COMMIT")
     }
 
     fn deliveries(&mut self) -> Result<Vec<Delivery>, LiveError> {

@@ -48,7 +48,7 @@ pub use display_name::{display_name, version};
 pub use dsl::interpreter::{AUTOMATIC_RENEWAL, MAX_RENEWALS, RENEW_EVERY};
 pub use holder::{
     Acquisition, ChangeCause, DeclaredLayout, EntryRule, ExpiryClock, GrantTracker, HolderRule, InferenceTrial,
-    KeyWrite, NodeRecords, Observation, Ownership, Probe, RuleMismatch, Undo, infer_holder_rule,
+    KeyWrite, NodeRecords, Observation, Ownership, Probe, RuleMismatch, Undo, infer_holder_rule, is_session_lock,
 };
 pub use parameter::{ParamError, ParamErrorKind, Parameter, Range};
 pub use params::{Identity, LockParameter, MAX_TTL, Params, TokenFormat};

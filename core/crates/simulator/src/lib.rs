@@ -19,6 +19,7 @@ mod header;
 mod holders;
 mod ineffective;
 mod lock_spec;
+mod lost_sessions;
 mod model;
 mod network;
 mod old_requests;

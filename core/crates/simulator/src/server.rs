@@ -260,6 +260,13 @@ impl<B: Backend, S: Sink> World<B, S> {
             let expired = changes.extract_if(.., |change| change.change == KeyChange::Expired).collect();
             self.apply_changes(node, expired, ChangeCause::Expired);
         }
+        if let ChangeCause::Command(Some(sender)) = cause {
+            let lost = self.extract_lost_locks(node, sender, &mut changes);
+            if !lost.is_empty() {
+                self.apply_changes(node, changes, cause);
+                return self.apply_changes(node, lost, ChangeCause::DataLoss);
+            }
+        }
         if changes.is_empty() {
             return;
         }

@@ -19,6 +19,7 @@ pub use grants::{ChangeCause, GrantTracker};
 pub use infer::{Acquisition, DeclaredLayout, InferenceTrial, Probe, RuleMismatch, Undo, infer_holder_rule};
 pub use layout::{EntryRule, ExpiryClock, LeaseLayout};
 pub use pattern::{Piece, StringPattern};
+pub use session::is_session_lock;
 pub use writers::{KeyWrite, Writers};
 
 use std::sync::Arc;

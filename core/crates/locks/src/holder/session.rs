@@ -8,6 +8,11 @@ use locklab_history::wire::Record;
 
 use super::{NodeRecords, Ownership};
 
+/// Returns whether a database's record is an advisory lock or a row lock. Only its own session can release those.
+pub fn is_session_lock(record_name: &str) -> bool {
+    record_name.starts_with("advisory/") || record_name.ends_with(" FOR UPDATE")
+}
+
 /// Returns the client that holds the lock. Rows created during setup have no holder.
 pub(super) fn find_holder(now: Time, key: &str, nodes: &[NodeRecords]) -> Option<Ownership> {
     let master = nodes.iter().find(|node| node.serves_clients)?;
