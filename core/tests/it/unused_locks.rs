@@ -481,3 +481,12 @@ fn a_commit_that_unblocks_a_dead_session_does_not_release_its_rows() {
     let answer = with_ranges(&[("z", "'20s'"), ("x", "'1s'"), ("y", "'1s'")], "fault = [{ crash = 'B', at = '2s' }]");
     assert!(answer.starts_with("Lock left behind: B crashed") && !answer.contains("A's release"), "{answer}");
 }
+
+#[test]
+fn a_token_from_before_a_restart_is_no_prefix_of_the_next() {
+    let text = "
+        lock.kind = 'bsm-redislock'
+        fault = [{ delay = 'request', client = 'A', at = '0s', by = '2s' }, { crash = 'A', at = '500ms', restart_after = '200ms' }]
+        client = [{ name = 'A', work = '3s' }, { name = 'B', work = '1s', starts = '5s' }]";
+    assert!(answer(text).starts_with("No "), "{}", answer(text));
+}

@@ -93,6 +93,8 @@ impl Identity {
     /// Returns the owner token for acquisition `number`.
     pub(super) fn token(&self, format: TokenFormat, number: u32) -> String {
         match format {
+            // As with random tokens, none from before a restart is a prefix of one from after it: `A-1`, `A-01001`.
+            TokenFormat::Unique if self.acquisitions > 0 => format!("{}-{number:05}", self.name),
             TokenFormat::Unique => [&self.name, "-", &number.to_string()].concat(),
             TokenFormat::PerClient => self.name.to_string(),
             TokenFormat::Fixed => "locked".to_owned(),
