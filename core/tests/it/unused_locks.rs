@@ -490,3 +490,22 @@ fn a_token_from_before_a_restart_is_no_prefix_of_the_next() {
         client = [{ name = 'A', work = '3s' }, { name = 'B', work = '1s', starts = '5s' }]";
     assert!(answer(text).starts_with("No "), "{}", answer(text));
 }
+
+#[test]
+fn a_statement_that_is_blocked_at_a_later_row_waits_behind_its_holder() {
+    // B asks for `z` itself, or for `x`, from which its statement goes on to `z`.
+    for fault in [
+        "",
+        "{ pause = 'A', at = '500ms', for = '30s' }",
+        "{ pause = 'A', at = '500ms', for = '30s' }, { pause = 'B', at = '2s', for = '5s' }",
+        "{ pause = 'A', at = '500ms' }",
+        "{ drop = 'request', at = 'A.before-unlock' }",
+        "{ delay = 'request', at = 'A.before-unlock', by = '10s' }",
+    ] {
+        let [direct, by_range] = ["z", "x"].map(|key| {
+            let answer = with_ranges(&[("z", "'1s'"), (key, "'1s'")], &format!("fault = [{fault}]"));
+            answer.lines().next().unwrap().to_owned()
+        });
+        assert_eq!(by_range, direct, "{fault}");
+    }
+}

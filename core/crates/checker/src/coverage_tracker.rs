@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use locklab_history::wire::{ClientId, LockId, NodeId};
-use locklab_history::{ClientEvent, Effect, EventKind, FaultEvent, GrantEvent, Header, LockEvent, Outcome, Phase};
+use locklab_history::{
+    ClientEvent, Effect, EventKind, FaultEvent, GrantEvent, Header, LockEvent, Outcome, Phase, ServiceKind,
+};
 use smallvec::SmallVec;
 
 use super::state::RunState;
@@ -18,6 +20,7 @@ pub struct CoverageTracker {
     /// The lock and holder of the last lease that ended without its holder's release. If the next grant of that lock
     /// goes to another client, it is a takeover.
     unreleased: Option<(LockId, ClientId)>,
+    is_in_database: bool,
     /// The size of the smallest majority, if a quorum of nodes determines the holder.
     quorum: Option<usize>,
     /// The records on the quorum's nodes. Empty without a quorum.
@@ -38,6 +41,7 @@ impl CoverageTracker {
             coverage: Coverage::default(),
             running: SmallVec::new(),
             unreleased: None,
+            is_in_database: header.service() == ServiceKind::Database,
             quorum: header.uses_quorum().then(|| header.independent_nodes() / 2 + 1),
             records: SmallVec::new(),
         }
@@ -67,6 +71,12 @@ impl CoverageTracker {
             EventKind::Sent { location: Some(location), .. } => self.coverage.mark_line_run(location.line),
             EventKind::Executed { client: Some(_), phase: Phase::Renew, .. } => {
                 self.coverage.mark_reached(Situation::Renewal);
+            }
+            // A statement can be blocked at another row than the one that it asked for.
+            EventKind::Executed { client: Some(client), phase: Phase::Acquire, reply: None, .. }
+                if self.is_in_database && before.leases.iter().any(|lease| lease.holder != *client) =>
+            {
+                self.coverage.mark_reached(Situation::Contention);
             }
             EventKind::Client { client, event: ClientEvent::Started { .. } } if !self.running.contains(client) => {
                 self.running.push(*client);

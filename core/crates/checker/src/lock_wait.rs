@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId, NodeId, RequestId};
-use locklab_history::{ActiveFault, ClientEvent, EventKind, FaultEvent, History, LockEvent, Phase};
+use locklab_history::{ActiveFault, ClientEvent, EventKind, FaultEvent, GrantEvent, History, LockEvent, Phase};
 
 use crate::RunState;
 use crate::state::Waiting;
@@ -29,6 +29,8 @@ pub struct LockWait {
     pub client: ClientId,
     /// The lock.
     pub lock: LockId,
+    /// One bit for each lock that its statement needed, as far as is known. There can be more than `lock`.
+    needed: u64,
     /// The time of the request.
     pub since: Time,
     /// How it ended.
@@ -78,6 +80,11 @@ impl LockWait {
         waits.iter().copied().filter(LockWait::is_slow_poll).max_by_key(|wait| wait.overslept)
     }
 
+    /// Returns whether the client had to get `lock` for this wait to end.
+    pub fn needs(&self, lock: LockId) -> bool {
+        lock == self.lock || self.needed & bit(lock) != 0
+    }
+
     /// Returns the time at which it ended.
     pub fn until(&self) -> Time {
         self.since + self.waited
@@ -93,6 +100,10 @@ impl LockWait {
 #[derive(Default)]
 struct Wait {
     lock: LockId,
+    /// The locks that the wait has been granted, as in [`LockWait::needed`].
+    granted: u64,
+    /// The further locks behind which it was when time last passed.
+    blocked_at: u64,
     since: Time,
     unanswered: BTreeSet<(NodeId, RequestId)>,
     /// Whether another client had the lock when a command of the last attempt arrived.
@@ -114,7 +125,8 @@ struct Tracker {
 impl Tracker {
     fn elapse(&mut self, until: Time) {
         let state = &self.state;
-        for (_, wait) in self.waits.iter_mut().filter(|(client, _)| !state.is_paused(**client)) {
+        for (client, wait) in self.waits.iter_mut().filter(|(client, _)| !state.is_paused(**client)) {
+            wait.note_blockers(state, *client);
             wait.elapse(until.since(state.now), is_free(state, wait.lock));
         }
         self.state.now = until;
@@ -158,7 +170,13 @@ impl Tracker {
                     None => self.end(client, outcome_of(event)),
                 }
             }
+            EventKind::Grant { lock, event: GrantEvent::Granted { grant, holder, .. } } => {
+                let requested = self.state.leases.find(lock, grant).map(|lease| lease.requested);
+                let wait = self.waits.get_mut(&holder).filter(|wait| Some(wait.lock) == requested);
+                wait.into_iter().for_each(|wait| wait.granted |= bit(lock));
+            }
             EventKind::End(_) => {
+                self.waits.iter_mut().for_each(|(client, wait)| wait.note_blockers(&self.state, *client));
                 Vec::from_iter(self.waits.keys().copied()).into_iter().for_each(|it| self.end(it, WaitOutcome::Open));
             }
             _ => {}
@@ -166,13 +184,22 @@ impl Tracker {
     }
 
     fn end(&mut self, client: ClientId, outcome: WaitOutcome) {
-        let Some(Wait { lock, since, overslept, longest_sleep, .. }) = self.waits.remove(&client) else { return };
+        let Some(Wait { lock, granted, blocked_at, since, overslept, longest_sleep, .. }) = self.waits.remove(&client)
+        else {
+            return;
+        };
         let (waited, end) = (self.state.now.since(since), self.state.event_count - 1);
-        self.found.push(LockWait { client, lock, since, outcome, waited, overslept, longest_sleep, end });
+        let needed = if outcome == WaitOutcome::Granted { granted } else { granted | blocked_at };
+        self.found.push(LockWait { client, lock, needed, since, outcome, waited, overslept, longest_sleep, end });
     }
 }
 
 impl Wait {
+    fn note_blockers(&mut self, state: &RunState, client: ClientId) {
+        let blockers = state.leases.iter().filter(|lease| state.is_blocked_at_further_row(client, lease));
+        self.blocked_at = blockers.fold(0, |locks, lease| locks | bit(lease.lock));
+    }
+
     fn send(&mut self, node: NodeId, request: RequestId) {
         self.unanswered.insert((node, request));
         let is_new_attempt = std::mem::take(&mut self.sleep) > Span::ZERO;
@@ -195,6 +222,10 @@ impl Wait {
     fn confirm(&mut self) {
         self.overslept += std::mem::take(&mut self.unconfirmed);
     }
+}
+
+fn bit(lock: LockId) -> u64 {
+    1_u64.checked_shl(lock.0.into()).unwrap_or(0)
 }
 
 fn outcome_of(last_event: &EventKind) -> WaitOutcome {

@@ -367,6 +367,17 @@ impl RunState {
         self.client(client)?.waiting.filter(|waiting| waiting.lock == lock)?.acquiring_since
     }
 
+    /// Returns whether `client` is blocked behind `lease`, in a statement that has locked the row that it asked for and
+    /// needs further ones. The history does not name that row, so this is false if several other clients hold locks.
+    pub(crate) fn is_blocked_at_further_row(&self, client: ClientId, lease: &ActiveLease) -> bool {
+        let mut messages = self.transit.of(client, Phase::Acquire);
+        lease.holder != client
+            && messages.any(|message| message.was_blocked && !message.is_partitioned(&self.faults))
+            && !self.is_paused(client)
+            && self.leases.held_by(client).any(|own| own.expires_at.is_none() && self.is_reply_pending(own))
+            && self.leases.iter().all(|other| [client, lease.holder].contains(&other.holder))
+    }
+
     /// Returns the lock that a client is acquiring, if a server is executing a command of that acquire.
     fn acquire_in_execution(&self, client: ClientId) -> Option<LockId> {
         let client = self.client(client)?;

@@ -16,6 +16,8 @@ pub(crate) struct Message {
     pub route: Route,
     pub phase: Phase,
     pub leg: Leg,
+    /// Whether the server has blocked the command. The history does not say when that ends.
+    pub was_blocked: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -61,12 +63,13 @@ impl Transit {
         if let Some(message) = self.arrival(event) {
             self.remove(message.route);
             let is_answered = message.leg == Leg::Request && matches!(event, EventKind::Executed { .. });
-            self.0.extend(is_answered.then_some(Message { leg: Leg::Reply, ..message }));
+            let was_blocked = matches!(event, EventKind::Executed { reply: None, .. });
+            self.0.extend(is_answered.then_some(Message { leg: Leg::Reply, was_blocked, ..message }));
         }
         match *event {
             EventKind::Sent { client, node, request, phase: phase @ (Phase::Acquire | Phase::Release), .. } => {
                 self.remove((client, node, request));
-                self.0.push(Message { route: (client, node, request), phase, leg: Leg::Request });
+                self.0.push(Message { route: (client, node, request), phase, leg: Leg::Request, was_blocked: false });
             }
             EventKind::RequestFailed { client, node, request, reason } => match reason {
                 LossReason::TimedOut | LossReason::Cancelled => self.abandon(|route| route == (client, node, request)),

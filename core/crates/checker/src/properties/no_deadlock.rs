@@ -148,7 +148,9 @@ impl NoDeadlockMonitor {
 
     /// Records a violation that lasts until `until`, if `lease` is abandoned and keeps a client out.
     fn check_abandoned(&mut self, state: &RunState, lease: &ActiveLease, until: Time) {
-        let keeps_out = self.refused.contains(&lease.lock) || state.waiters(lease.lock).next().is_some();
+        let keeps_out = self.refused.contains(&lease.lock)
+            || state.waiters(lease.lock).next().is_some()
+            || state.iter_clients().any(|(client, _)| state.is_blocked_at_further_row(client, lease));
         self.is_in_doubt |= is_abandoned_for_good(state, lease) && !keeps_out;
         if is_abandoned_for_good(state, lease) && keeps_out {
             // The violation starts when a client is first blocked, if any ever is.

@@ -32,7 +32,7 @@ impl Blockage {
     fn of(wait: LockWait, leases: &[UnusedLease]) -> Option<Blockage> {
         let end = wait.until();
         let candidates =
-            leases.iter().filter(|lease| lease.lock == wait.lock && !lease.is_shared_with_user && !lease.is_brief());
+            leases.iter().filter(|lease| wait.needs(lease.lock) && !lease.is_shared_with_user && !lease.is_brief());
         let blockages = candidates.map(|&lease| Blockage { lease, wait }).filter(|blockage| {
             let UnusedLease { holder, absence, from, until, .. } = blockage.lease;
             // A client does not wait behind its own pause, or behind the lease that it leaves by giving up.

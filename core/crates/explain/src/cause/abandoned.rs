@@ -156,7 +156,12 @@ fn departure(trace: &Trace, lease: &Lease) -> Departure {
             _ => {}
         }
     }
-    Departure { kind: CauseKind::Abandoned, clause: tr!("{name} never released the lock", name).into() }
+    let is_acquiring = trace.operation_at(lease.holder, lease.start).is_some_and(|it| it.end == NEVER);
+    let clause = match is_acquiring {
+        true => tr!("{name}'s acquire never returned", name),
+        false => tr!("{name} never released the lock", name),
+    };
+    Departure { kind: CauseKind::Abandoned, clause: clause.into() }
 }
 
 /// Returns the position of the holder's crash, if `lease` was granted to the process that it had ended.
