@@ -509,3 +509,22 @@ fn a_statement_that_is_blocked_at_a_later_row_waits_behind_its_holder() {
         assert_eq!(by_range, direct, "{fault}");
     }
 }
+
+#[test]
+fn the_wait_for_a_lost_reply_is_not_blamed_on_the_work_or_on_a_holder() {
+    let reentered = answer(
+        "lock.kind = 'spring-registry'
+         fault = [{ drop = 'reply', client = 'A', at = '500ms' }]
+         client = [
+             { name = 'A', steps = ['lock', '1s', 'lock', '1s', 'unlock', 'unlock'] },
+             { name = 'B', steps = ['lock', '1s', 'unlock'], starts = '500ms' },
+         ]",
+    );
+    assert!(reentered.contains("waiting for replies"), "{reentered}");
+    let timed_out = answer(
+        "lock = { kind = 'for-update', timeout = '1s' }
+         fault = [{ drop = 'reply', at = 'A.acquire-executed' }]
+         client = [{ name = 'A', work = '5s' }, { name = 'B', work = '1s', starts = '500ms' }, { name = 'C', work = '1s', starts = '1s' }]",
+    );
+    assert!(timed_out.contains("A got no reply") && !timed_out.contains("B still held"), "{timed_out}");
+}

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use locklab_checker::{
-    Metrics, OutdatedRead, Property, Report, RunState, Verdict, Violation, describe_work_overlaps, effect_name,
+    Manner, Metrics, OutdatedRead, Property, Report, RunState, Verdict, Violation, describe_work_overlaps, effect_name,
 };
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
@@ -115,6 +115,9 @@ fn summarize_violations(header: &Header, all: &[Violation], metrics: &Metrics, s
         ),
         Property::NoDeadlock if clients.len() < 2 && forever && is_paused => {
             tr!("The lock is held forever: {first} never resumed from its pause, and the lock has no TTL.", first)
+        }
+        Property::NoDeadlock if violation.manner == Some(Manner::LostReply) => {
+            tr!("{first} has the lock, but is still waiting for the reply that says so.", first)
         }
         Property::NoDeadlock if clients.len() < 2 && forever => tr!(
             "{first} deadlocked at {from}: it is waiting for a lock that it already holds.",

@@ -6,6 +6,7 @@ use locklab_history::time::Rounded;
 use locklab_i18n::{Text, tr};
 
 use super::analysis::Analysis;
+use crate::contract::is_lost;
 use crate::finding::TracedCause;
 use crate::rejection::{Reason, describe_conflict};
 use crate::{CauseKind, Rule, setback};
@@ -53,6 +54,14 @@ impl<'a> Analysis<'_, 'a> {
                 reason = setback::explain_slow_poll(trace, *poll)
             );
             return Some(CauseKind::FailedRequest.at(end, claim));
+        }
+        let last = trace.calls(client, Phase::Acquire, acquire.start..end).next_back();
+        if violation.manner == Some(Manner::TimedOut)
+            && let Some(lost) = last.filter(|call| is_lost(trace, call))
+            && trace.faults(acquire.start..end).next().is_some()
+        {
+            let claim = tr!("{name} got no reply to a command of its acquire, and gave up after {time}.", name, time);
+            return Some(CauseKind::Outage.at_call(lost, claim));
         }
         let lease = trace.leases.during(acquire.lock, end..end + 1).next();
         // A client can still be in its critical section when the lease is another's.

@@ -157,16 +157,25 @@ fn waiting_time(trace: &Trace, lease: &Lease, since: usize, section: &Range<usiz
     head_start
         + acquiring
         + resource_time(trace, holder, working.clone(), |access| access != Access::Work)
-        + trace.delayed_time(holder, working.clone()).max(unlocking_time(trace, holder, working))
+        + trace.delayed_time(holder, working.clone()).max(lock_command_time(trace, holder, working))
 }
 
-/// Returns how long a running client waited within `range` for its unlocks to return.
-fn unlocking_time(trace: &Trace, holder: ClientId, range: Range<usize>) -> Span {
-    let unlocks = trace.operations.iter().filter(|it| (it.client, it.phase) == (holder, Phase::Release));
-    let waits = unlocks.map(|unlock| unlock.start.max(range.start)..unlock.end.min(range.end));
-    waits
-        .filter(|wait| !wait.is_empty())
-        .fold(Span::ZERO, |total, wait| total + (trace.span(wait.clone()) - trace.stopped_time(holder, wait)))
+/// Returns how long a running client waited within `range` for replies to its acquires and unlocks. A command that is
+/// blocked behind another holder does not count.
+fn lock_command_time(trace: &Trace, holder: ClientId, range: Range<usize>) -> Span {
+    let calls =
+        trace.calls_of(holder, 0..range.end).filter(|call| matches!(call.phase, Phase::Acquire | Phase::Release));
+    let (mut total, mut counted_until) = (Span::ZERO, range.start);
+    // A duplicate has no reply of its own, and the commands to a quorum overlap.
+    for call in calls.filter(|call| call.sent != call.executed && !trace.is_blocked(call)) {
+        let operation_end = trace.operation_at(holder, call.sent).map_or(call.sent, |operation| operation.end);
+        let wait = call.sent.max(counted_until)..call.end().min(operation_end).min(range.end);
+        if !wait.is_empty() {
+            counted_until = wait.end;
+            total += trace.span(wait.clone()) - trace.stopped_time(holder, wait);
+        }
+    }
+    total
 }
 
 /// Returns how long a running client waited within `range` for the requests whose kind `counts`.
