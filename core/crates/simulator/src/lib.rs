@@ -7,6 +7,7 @@
 
 mod adversary;
 mod backend;
+mod blocking;
 mod capabilities;
 mod client;
 mod data;
