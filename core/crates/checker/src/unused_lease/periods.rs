@@ -103,8 +103,10 @@ impl UnusedLeases {
             }
             // Each inner unlock is on time or late by itself.
             EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::Releasing, .. } } => {
-                let ended = self.open.extract_if(.., |_, period| period.holder == client && period.is_in_inner_unlock);
-                self.closed.extend(ended.map(|(_, period)| UnusedLease { is_ended_by_holder: true, ..period }));
+                let is_ended = |period: &UnusedLease| period.holder == client && period.is_in_inner_unlock;
+                let ended = self.open.values().filter(|period| is_ended(period));
+                self.closed.extend(ended.map(|period| UnusedLease { is_ended_by_holder: true, ..*period }));
+                self.open.retain(|_, period| !is_ended(period));
             }
             EventKind::Grant { lock, event: GrantEvent::Granted { grant, holder, dead_entry, .. } }
                 if dead_entry == Some(DeadEntry::Crashed) || before.faults.contains(ActiveFault::Crashed(holder)) =>
