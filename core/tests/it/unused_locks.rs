@@ -528,3 +528,15 @@ fn the_wait_for_a_lost_reply_is_not_blamed_on_the_work_or_on_a_holder() {
     );
     assert!(timed_out.contains("A got no reply") && !timed_out.contains("B still held"), "{timed_out}");
 }
+
+#[test]
+fn a_reply_that_is_lost_after_the_expiry_does_not_excuse_the_work() {
+    let text = "
+        lock = { kind = 'spring-registry', ttl = '10s' }
+        fault = [{ drop = 'reply', client = 'A', at = '14s' }]
+        client = [
+            { name = 'A', steps = ['lock', '15s', 'lock', '1s', 'unlock', 'unlock'] },
+            { name = 'B', steps = ['lock', '1s', 'unlock'], starts = '500ms' },
+        ]";
+    assert!(answer(text).contains("A's work took longer than its 10 s lease"), "{}", answer(text));
+}

@@ -57,8 +57,8 @@ impl<'a> Analysis<'_, 'a> {
         }
         let last = trace.calls(client, Phase::Acquire, acquire.start..end).next_back();
         if violation.manner == Some(Manner::TimedOut)
-            && let Some(lost) = last.filter(|call| is_lost(trace, call))
-            && trace.faults(acquire.start..end).next().is_some()
+            && let Some(lost) = last.filter(|call| call.executed > end || is_lost(trace, call))
+            && trace.faults(0..end).next().is_some()
         {
             let claim = tr!("{name} got no reply to a command of its acquire, and gave up after {time}.", name, time);
             return Some(CauseKind::Outage.at_call(lost, claim));

@@ -154,10 +154,15 @@ fn waiting_time(trace: &Trace, lease: &Lease, since: usize, section: &Range<usiz
     let head_start = missing.min(trace.span(start..since));
     let acquiring = trace.span(since..section.start) - trace.stopped_time(holder, since..section.start);
     let working = section.start.max(since)..section.end;
+    // A wait that begins after the expiry has not used up the lease.
+    let last_reply =
+        trace.calls_of(holder, 0..lease.end).filter(|call| call.phase != Phase::Resource).map(|call| call.end()).max();
+    let until = working.end.min(lease.end.max(last_reply.unwrap_or(0)));
+    let in_time = working.start.min(until)..until;
     head_start
         + acquiring
         + resource_time(trace, holder, working.clone(), |access| access != Access::Work)
-        + trace.delayed_time(holder, working.clone()).max(lock_command_time(trace, holder, working))
+        + trace.delayed_time(holder, in_time.clone()).max(lock_command_time(trace, holder, in_time))
 }
 
 /// Returns how long a running client waited within `range` for replies to its acquires and unlocks. A command that is
