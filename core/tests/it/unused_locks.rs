@@ -540,3 +540,20 @@ fn a_reply_that_is_lost_after_the_expiry_does_not_excuse_the_work() {
         ]";
     assert!(answer(text).contains("A's work took longer than its 10 s lease"), "{}", answer(text));
 }
+
+#[test]
+fn a_lease_is_not_blamed_for_what_another_has_cost() {
+    let answer = answer(
+        "lock = { kind = 'for-update-range', keys = ['x', 'y', 'z'], timeout = '3s' }
+         fault = [{ pause = 'A', at = '200ms', for = '30s' }]
+         client = [
+             { name = 'A', steps = ['lock z', '2s', 'unlock z'] },
+             { name = 'B', steps = ['lock x', '1s', 'unlock x'], starts = '500ms' },
+             { name = 'C', steps = ['lock y', '1s', 'unlock y'], starts = '1s' },
+         ]",
+    );
+    assert!(answer.lines().next().unwrap().ends_with("and C gave up waiting after 3 s"), "{answer}");
+    let cut_off = "fault = [{ partition = 'A', from = 'database', silent = true, at = '500ms', for = '40s' }]";
+    let answer = with_ranges(&[("z", "'1s'"), ("x", "'1s'")], cut_off);
+    assert!(!answer.contains("B's release"), "{answer}");
+}

@@ -155,6 +155,12 @@ impl<'a> Tracker<'a> {
         })
     }
 
+    /// Returns whether the unused leases behind which runs were skipped are all unused for this reason.
+    pub fn are_skips_due_to(&self, absence: Absence) -> bool {
+        let skips = self.operations.values().filter(|it| !it.has_run);
+        skips.filter_map(|skip| skip.behind).all(|blockage| blockage.lease.absence == absence)
+    }
+
     fn is_minimum_hold(&self, blockage: &Blockage) -> bool {
         let is_duplicate = blockage.lease.absence == Absence::Finished && self.duplicates.contains(&blockage.wait.end);
         (is_duplicate || blockage.is_in_holders_run(self.header)) && self.report.violation_by(&blockage.lease).is_none()

@@ -43,7 +43,9 @@ fn count_runs(report: &Report, history: &History, run: &Tracker, blockage: &Bloc
     let Setback::Skipped { skipped: skipped @ 2.., total, is_lock_unused: true, .. } = run.skipped()? else {
         return None;
     };
-    Some(tr!("{skipped} of {total} runs was skipped" | "{skipped} of {total} runs were skipped", skipped, total))
+    run.are_skips_due_to(blockage.lease.absence).then(|| {
+        tr!("{skipped} of {total} runs was skipped" | "{skipped} of {total} runs were skipped", skipped, total)
+    })
 }
 
 /// Returns whether the client did not get the lock, and has missed a run of its job.

@@ -47,7 +47,9 @@ impl Blockage {
                     WaitOutcome::Failed | WaitOutcome::Interrupted => end < until && blockage.lost_time() > Span::ZERO,
                 }
         });
-        blockages.max_by_key(|blockage| (blockage.lease.absence != Absence::Hangs, blockage.lost_time()))
+        blockages.max_by_key(|blockage| {
+            (blockage.lease.absence != Absence::Hangs, blockage.lost_time(), blockage.lease.lock == wait.lock)
+        })
     }
 
     /// Returns the part of the wait in which the lease was unused.

@@ -76,7 +76,8 @@ impl<'a> Analysis<'_, 'a> {
     /// Finds what kept `client` from the lock during `range`: a lease, its own way of acquiring, or the servers.
     fn find_obstacle(&self, client: ClientId, lock: LockId, range: Range<usize>) -> Option<TracedCause<'a>> {
         let trace = self.trace;
-        let leftover = longest_leftover(trace, lock, &range);
+        let leftover =
+            self.leftover_at_further_row(client, lock, &range).or_else(|| longest_leftover(trace, lock, &range));
         let last = trace.calls(client, Phase::Acquire, 0..range.end).rfind(|call| call.end() < range.end);
         let is_server_failing = last.is_some_and(|call| trace.has_failed_fast(&call)) && !trace.header.uses_quorum();
         let wait = trace.span(range.clone());
@@ -100,6 +101,15 @@ impl<'a> Analysis<'_, 'a> {
                 self.first_breach(|breach| breach.rule == Some(Rule::PromptAcquire) && breach.event <= range.end)
             })
             .or_else(|| Some(self.explain_abandoned(leftover?)))
+    }
+
+    /// Returns another client's leftover on a further row that the statement of `client` needed.
+    fn leftover_at_further_row(&self, client: ClientId, lock: LockId, range: &Range<usize>) -> Option<&Lease> {
+        let trace = self.trace;
+        let wait =
+            self.waits().iter().find(|wait| (wait.client, wait.lock) == (client, lock) && wait.end >= range.start)?;
+        let rows = (0..trace.header.locks.len() as u8).map(LockId).filter(|row| *row != lock && wait.needs(*row));
+        rows.filter_map(|row| longest_leftover(trace, row, range)).find(|lease| lease.holder != client)
     }
 
     /// Returns the first [breach](crate::contract) of `no-leftovers` within `range` that is not negligible.
