@@ -557,3 +557,15 @@ fn a_lease_is_not_blamed_for_what_another_has_cost() {
     let answer = with_ranges(&[("z", "'1s'"), ("x", "'1s'")], cut_off);
     assert!(!answer.contains("B's release"), "{answer}");
 }
+
+#[test]
+fn the_rows_of_a_statement_that_was_given_up_are_not_stuck() {
+    let answer = answer(
+        "lock = { kind = 'for-update-range', keys = ['x', 'y', 'z'], timeout = '3s' }
+         client = [
+             { name = 'A', steps = ['lock z', '20s', 'unlock z'] },
+             { name = 'B', steps = ['lock x', '1s', 'unlock x'], starts = '500ms', on_acquire_failure = 'retry' },
+         ]",
+    );
+    assert!(answer.starts_with("Lock left behind: B's failed acquire left the lock taken"), "{answer}");
+}

@@ -60,7 +60,8 @@ pub struct ClientState {
     pub(crate) data: DataSession,
     /// The number of the client's statements that are doing work in the database, even after its crash.
     statements: u8,
-    /// Whether one of them was running when the client last left a critical section, and it has entered none since.
+    /// Whether a statement was running when the client last left a critical section, or was blocked at a further row
+    /// when it gave up an acquire, and it has entered no critical section since.
     pub(crate) has_left_statement: bool,
     /// Whether the client has crashed or finished, and has not restarted.
     pub exited: bool,
@@ -155,6 +156,12 @@ impl RunState {
         self.event_count += 1;
         self.leases.step(self.now, &event.kind);
         self.faults.step(event);
+        if let EventKind::RequestFailed { client, node, request, .. } = event.kind
+            && self.transit.find((client, node, request)).is_some_and(|message| message.was_blocked)
+            && self.has_first_row(client)
+        {
+            self.clients[usize::from(client.0)].has_left_statement = true;
+        }
         self.transit.step(&event.kind, &self.faults);
         if let Some(client) = late_requester(&event.kind).and_then(|client| self.clients.get_mut(usize::from(client.0)))
         {
@@ -374,8 +381,13 @@ impl RunState {
         lease.holder != client
             && messages.any(|message| message.was_blocked && !message.is_partitioned(&self.faults))
             && !self.is_paused(client)
-            && self.leases.held_by(client).any(|own| own.expires_at.is_none() && self.is_reply_pending(own))
+            && self.has_first_row(client)
             && self.leases.iter().all(|other| [client, lease.holder].contains(&other.holder))
+    }
+
+    /// Returns whether an acquire that has not returned has got a lock without a TTL.
+    fn has_first_row(&self, client: ClientId) -> bool {
+        self.leases.held_by(client).any(|own| own.expires_at.is_none() && self.is_reply_pending(own))
     }
 
     /// Returns the lock that a client is acquiring, if a server is executing a command of that acquire.
