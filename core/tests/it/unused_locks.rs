@@ -569,3 +569,19 @@ fn the_rows_of_a_statement_that_was_given_up_are_not_stuck() {
     );
     assert!(answer.starts_with("Lock left behind: B's failed acquire left the lock taken"), "{answer}");
 }
+
+#[test]
+fn a_wait_takes_the_blame_only_for_what_it_has_caused() {
+    let late_read = answer(
+        "lock = { kind = 'token-lua', ttl = '10s' }
+         fault = [{ delay = 'request', client = 'A', at = 'A.before-write', by = '20s' }]
+         client = [{ name = 'A', work = '15s' }, { name = 'B', work = '1s', starts = '500ms' }]",
+    );
+    assert!(late_read.contains("A's work took longer than its 10 s lease"), "{late_read}");
+    let cut_off_while_blocked = answer(
+        "lock = { kind = 'for-update', timeout = '1s' }
+         fault = [{ partition = 'B', from = 'database', silent = true, at = '2500ms', for = '10s' }]
+         client = [{ name = 'A', work = '5s' }, { name = 'B', work = '1s', starts = '2s' }]",
+    );
+    assert!(cut_off_while_blocked.contains("A still held the lock"), "{cut_off_while_blocked}");
+}

@@ -1,12 +1,11 @@
 //! Explains why a request failed although no fault was needed for that.
 
 use locklab_checker::{Manner, Property, Violation};
-use locklab_history::Phase;
 use locklab_history::time::Rounded;
+use locklab_history::{NEVER, Phase};
 use locklab_i18n::{Text, tr};
 
 use super::analysis::Analysis;
-use crate::contract::is_lost;
 use crate::finding::TracedCause;
 use crate::rejection::{Reason, describe_conflict};
 use crate::{CauseKind, Rule, setback};
@@ -57,7 +56,8 @@ impl<'a> Analysis<'_, 'a> {
         }
         let last = trace.calls(client, Phase::Acquire, acquire.start..end).next_back();
         if violation.manner == Some(Manner::TimedOut)
-            && let Some(lost) = last.filter(|call| call.executed > end || is_lost(trace, call))
+            && let Some(lost) =
+                last.filter(|call| call.executed > end || (call.reply.is_some() && call.received == NEVER))
             && trace.faults(0..end).next().is_some()
         {
             let claim = tr!("{name} got no reply to a command of its acquire, and gave up after {time}.", name, time);

@@ -22,7 +22,6 @@ mod success_needs_lease;
 
 pub use chain::follows_from;
 pub use lease_end::has_lost_expiry;
-pub use prompt_acquire::is_lost;
 pub use rule::Rule;
 
 use locklab_checker::Report;

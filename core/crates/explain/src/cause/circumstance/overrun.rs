@@ -107,7 +107,8 @@ fn has_paused_renewals(trace: &Trace, lease: &Lease, since: usize) -> bool {
 fn main_consumer(trace: &Trace, lease: &Lease, since: usize, section: &Range<usize>) -> Consumer {
     let holder = lease.holder;
     let paused = trace.stopped_time(holder, since..section.end);
-    let delayed = waiting_time(trace, lease, since, section);
+    let relevant = relevant_part(trace, lease, since, section);
+    let delayed = waiting_time(trace, lease, since, &relevant);
     let lost = paused + delayed;
     let renews = trace.header.has_watchdog
         || trace.calls(holder, Phase::Renew, lease.end..section.end).any(|call| !trace.is_manual(&call));
@@ -122,11 +123,24 @@ fn main_consumer(trace: &Trace, lease: &Lease, since: usize, section: &Range<usi
     if paused >= delayed && was_paused_during_lease {
         Consumer::Pause
     } else if delayed > SERVER_ROUNDING {
-        faulty_dependency(trace, holder, section.start.max(since)..section.end, delayed)
+        faulty_dependency(trace, holder, section.start.max(since)..relevant.end, delayed)
             .unwrap_or(Consumer::Delay(delayed))
     } else {
         Consumer::Work
     }
+}
+
+/// Returns the part of `section` whose waits can explain the expiry. That ends with the lease, if the work alone would
+/// have outlasted it before the holder next had to wait.
+fn relevant_part(trace: &Trace, lease: &Lease, since: usize, section: &Range<usize>) -> Range<usize> {
+    if !section.contains(&lease.end) {
+        return section.clone();
+    }
+    let waited_until = |end: usize| waiting_time(trace, lease, since, &(section.start..end));
+    let waited = waited_until(lease.end);
+    let without_waits = trace.time(lease.end) + waited;
+    let next_event = trace.history.events.partition_point(|event| event.at <= without_waits);
+    if waited_until(next_event.min(section.end)) > waited { section.clone() } else { section.start..lease.end }
 }
 
 /// Finds a dependency that had a fault within `range`, and accounts for most of the holder's `total` wait.
@@ -154,15 +168,10 @@ fn waiting_time(trace: &Trace, lease: &Lease, since: usize, section: &Range<usiz
     let head_start = missing.min(trace.span(start..since));
     let acquiring = trace.span(since..section.start) - trace.stopped_time(holder, since..section.start);
     let working = section.start.max(since)..section.end;
-    // A wait that begins after the expiry has not used up the lease.
-    let last_reply =
-        trace.calls_of(holder, 0..lease.end).filter(|call| call.phase != Phase::Resource).map(|call| call.end()).max();
-    let until = working.end.min(lease.end.max(last_reply.unwrap_or(0)));
-    let in_time = working.start.min(until)..until;
     head_start
         + acquiring
         + resource_time(trace, holder, working.clone(), |access| access != Access::Work)
-        + trace.delayed_time(holder, in_time.clone()).max(lock_command_time(trace, holder, in_time))
+        + trace.delayed_time(holder, working.clone()).max(lock_command_time(trace, holder, working))
 }
 
 /// Returns how long a running client waited within `range` for replies to its acquires and unlocks. A command that is

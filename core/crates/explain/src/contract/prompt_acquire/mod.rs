@@ -11,8 +11,6 @@ mod unanswered;
 mod vacancy;
 mod wait;
 
-pub use unanswered::is_lost;
-
 use locklab_history::wire::LockId;
 use locklab_history::{NEVER, Phase};
 
