@@ -585,3 +585,19 @@ fn a_wait_takes_the_blame_only_for_what_it_has_caused() {
     );
     assert!(cut_off_while_blocked.contains("A still held the lock"), "{cut_off_while_blocked}");
 }
+
+#[test]
+fn a_dead_holder_is_charged_only_with_the_runs_behind_its_own_lease() {
+    let text = "
+        lock = { kind = 'token-lua', ttl = '35s' }
+        resource.kind = 'work'
+        fault = [{ crash = 'A', at = '500ms' }, { crash = 'B', at = '42500ms' }]
+        client = [
+            { name = 'A', steps = ['lock', '1s', 'unlock'] },
+            { name = 'B', steps = ['lock', '1s', 'unlock'], starts = '42s' },
+            { name = 'C', steps = ['lock', '1s', 'unlock'], starts = '4s', every = '10s', runs = 7, wait = '0s' },
+        ]";
+    let first_line = answer(text).lines().next().unwrap().to_owned();
+    let right = ["A crashed while holding the lock, and 4 of", "B crashed while holding the lock, and 3 of"];
+    assert!(right.iter().any(|line| first_line.contains(line)), "{first_line}");
+}

@@ -6,7 +6,7 @@ use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
 use locklab_history::{ClientEvent, EventKind, Header, History, LockEvent, OperationId};
 
-use crate::{Absence, Accounting, Blockage, LockWait, Property, Report, RunState, Setback, WaitOutcome};
+use crate::{Absence, Accounting, Blockage, LockWait, Property, Report, RunState, Setback, UnusedLease, WaitOutcome};
 
 /// A lease is a near miss if less than this percentage of it was left.
 const NEAR_MISS_PERCENT: u64 = 5;
@@ -155,10 +155,14 @@ impl<'a> Tracker<'a> {
         })
     }
 
-    /// Returns whether the unused leases behind which runs were skipped are all unused for this reason.
-    pub fn are_skips_due_to(&self, absence: Absence) -> bool {
+    /// Counts the skipped runs that were behind a lease that was unused for another reason than `lease`. A crash or a
+    /// pause is each holder's own, while all clients can have the same habit of leaving the lock taken.
+    pub fn count_skips_behind_others(&self, lease: &UnusedLease) -> u64 {
+        let is_habit = matches!(lease.absence, Absence::Finished | Absence::GaveUp);
+        let is_other =
+            |other: &UnusedLease| other.absence != lease.absence || (!is_habit && other.holder != lease.holder);
         let skips = self.operations.values().filter(|it| !it.has_run);
-        skips.filter_map(|skip| skip.behind).all(|blockage| blockage.lease.absence == absence)
+        skips.filter(|skip| skip.behind.is_some_and(|it| is_other(&it.lease))).count() as u64
     }
 
     fn is_minimum_hold(&self, blockage: &Blockage) -> bool {

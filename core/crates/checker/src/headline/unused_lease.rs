@@ -40,10 +40,9 @@ fn count_runs(report: &Report, history: &History, run: &Tracker, blockage: &Bloc
     if blockage.lease.absence != Absence::Hangs && has_cost_runs(report, &blockage.wait) {
         return Some(report.missed_runs(history));
     }
-    let Setback::Skipped { skipped: skipped @ 2.., total, is_lock_unused: true, .. } = run.skipped()? else {
-        return None;
-    };
-    run.are_skips_due_to(blockage.lease.absence).then(|| {
+    let Setback::Skipped { skipped, total, is_lock_unused: true, .. } = run.skipped()? else { return None };
+    let skipped = skipped - run.count_skips_behind_others(&blockage.lease);
+    (skipped >= 2).then(|| {
         tr!("{skipped} of {total} runs was skipped" | "{skipped} of {total} runs were skipped", skipped, total)
     })
 }

@@ -5,7 +5,7 @@
 use locklab_checker::{Manner, Property};
 use locklab_history::time::{Rounded, Span};
 use locklab_history::{
-    ClientEvent, DeadEntry, EventKind, FaultEvent, GrantEvent, Lease, LeaveReason, LockEvent, NEVER,
+    ClientEvent, DeadEntry, EventKind, FaultEvent, GrantEvent, Lease, LeaveReason, LockEvent, NEVER, Phase, ServiceKind,
 };
 use locklab_i18n::tr;
 
@@ -126,6 +126,11 @@ fn departure(trace: &Trace, lease: &Lease) -> Departure {
         trace.lock_events(lease.holder, hold.entered..lease.start).all(|(_, event)| *event != LockEvent::Acquiring)
     });
     let start = crash_before_grant(trace, lease).or(earlier_hold.map(|hold| hold.entered)).unwrap_or(lease.start);
+    // One statement can lock further rows, which its client releases with the one that it asked for.
+    let statement = trace.operation_at(lease.holder, lease.start).filter(|it| {
+        trace.header.service() == ServiceKind::Database && it.phase == Phase::Acquire && it.end > lease.start
+    });
+    let requested = statement.map_or(lease.lock, |acquire| acquire.lock);
     for (position, kind) in trace.events(start..lease.end) {
         let at = trace.time(position);
         match *kind {
@@ -138,7 +143,7 @@ fn departure(trace: &Trace, lease: &Lease) -> Departure {
                 };
             }
             EventKind::Client { client, event: ClientEvent::Left { lock, reason, .. } }
-                if client == lease.holder && lock == lease.lock && reason != LeaveReason::Crashed =>
+                if client == lease.holder && lock == requested && reason != LeaveReason::Crashed =>
             {
                 if reason == LeaveReason::Aborted {
                     let clause = Statement::new(
