@@ -49,6 +49,7 @@ mod one_advice;
 mod outdated_reads;
 mod overlapping_faults;
 mod random_faults;
+mod range_locks;
 mod redis_behaviour;
 mod redis_properties;
 mod redis_recorded;
@@ -72,6 +73,7 @@ mod support;
 mod topology;
 mod unsupported;
 mod unused_locks;
+mod waits_for_replies;
 mod web_reports;
 
 /// The CLI's allocator. The searches in these tests spend a fifth of their time in the system's.
