@@ -125,8 +125,7 @@ impl<'a> Tracker<'a> {
 
     /// Returns the run's [`Setback::Skipped`], even if it did harm.
     pub fn skipped(&self) -> Option<Setback> {
-        let skips: Vec<&Attempts> =
-            self.operations.values().filter(|it| it.locked_out.is_some() && !it.has_run).collect();
+        let skips: Vec<&Attempts> = self.skips().collect();
         let clients: BTreeSet<ClientId> = skips.iter().filter_map(|skip| skip.locked_out).collect();
         let total = self.operations.values().filter(|it| !it.clients.is_disjoint(&clients)).count();
         let is_lock_unused = 2 * skips.iter().filter(|skip| skip.behind.is_some()).count() > skips.len();
@@ -161,8 +160,12 @@ impl<'a> Tracker<'a> {
         let is_habit = matches!(lease.absence, Absence::Finished | Absence::GaveUp);
         let is_other =
             |other: &UnusedLease| other.absence != lease.absence || (!is_habit && other.holder != lease.holder);
-        let skips = self.operations.values().filter(|it| !it.has_run);
-        skips.filter(|skip| skip.behind.is_some_and(|it| is_other(&it.lease))).count() as u64
+        self.skips().filter(|skip| skip.behind.is_some_and(|it| is_other(&it.lease))).count() as u64
+    }
+
+    /// Returns the operations that never ran, because a client did not get the lock.
+    fn skips(&self) -> impl Iterator<Item = &Attempts> {
+        self.operations.values().filter(|it| it.locked_out.is_some() && !it.has_run)
     }
 
     fn is_minimum_hold(&self, blockage: &Blockage) -> bool {
