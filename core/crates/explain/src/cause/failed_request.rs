@@ -8,6 +8,7 @@ use locklab_i18n::{Text, tr};
 use super::analysis::Analysis;
 use crate::finding::TracedCause;
 use crate::rejection::{Reason, describe_conflict};
+use crate::trace::Call;
 use crate::{CauseKind, Rule, setback};
 
 impl<'a> Analysis<'_, 'a> {
@@ -56,8 +57,7 @@ impl<'a> Analysis<'_, 'a> {
         }
         let last = trace.calls(client, Phase::Acquire, acquire.start..end).next_back();
         if violation.manner == Some(Manner::TimedOut)
-            && let Some(lost) =
-                last.filter(|call| call.executed > end || (call.reply.is_some() && call.received == NEVER))
+            && let Some(lost) = last.filter(|call| was_lost_in_transit(call, end))
             && trace.faults(0..end).next().is_some()
         {
             let claim = tr!("{name} got no reply to a command of its acquire, and gave up after {time}.", name, time);
@@ -110,6 +110,12 @@ impl<'a> Analysis<'_, 'a> {
                 is_in_the_way && it.from <= failure.from
             })
     }
+}
+
+/// Returns whether `call` had not reached the server by `end`, or its reply never reached the client. A command that
+/// the server still blocks has no reply to lose.
+fn was_lost_in_transit(call: &Call, end: usize) -> bool {
+    call.executed > end || (call.reply.is_some() && call.received == NEVER)
 }
 
 fn describe_timeout(name: String) -> Text {
