@@ -132,6 +132,9 @@ fn main_consumer(trace: &Trace, lease: &Lease, since: usize, section: &Range<usi
 
 /// Returns the part of `section` whose waits can explain the expiry. That ends with the lease, if the work alone would
 /// have outlasted it before the holder next had to wait.
+///
+/// For example, a holder with a 10 s lease works for 15 s, and then waits 20 s for a reply. That wait is the longer,
+/// but the lease was gone before it began, so it does not count.
 fn relevant_part(trace: &Trace, lease: &Lease, since: usize, section: &Range<usize>) -> Range<usize> {
     if !section.contains(&lease.end) {
         return section.clone();
