@@ -5,7 +5,7 @@ use locklab_core::i18n::Language;
 use locklab_core::tr;
 
 use crate::commands::{
-    audit, compare, completions, explain, explore, init, list, merge, race, replay, review, run, schema, serve,
+    audit, compare, completions, explain, explore, init, list, merge, replay, review, run, schema, serve,
 };
 use crate::error::{CliError, Exit};
 use crate::input::external::ExternalArgs;
@@ -45,12 +45,10 @@ pub enum CliCommand {
     Explain(explain::ExplainArgs),
     /// List the built-in locks, scenarios and faults.
     List(list::ListArgs),
-    /// Write a starter: a scenario, a lock, an adapter or a race file.
+    /// Write a starter: a scenario, a lock or an adapter.
     Init(init::InitArgs),
     /// Is ours right? Review a design, a lock or real lock code.
     Review(review::ReviewArgs),
-    /// Run a file's shell commands to find races in your application.
-    Race(race::RaceArgs),
     /// Find and check the locks in real Redis traffic.
     Audit(audit::AuditArgs),
     /// Search all fault timings for a failure (model checking).
@@ -75,7 +73,6 @@ impl CliCommand {
     pub fn execute(&self, language: Language) -> Result<Exit, CliError> {
         match self {
             CliCommand::Run(args) => run::run(args, language),
-            CliCommand::Race(args) => race::race(args, language),
             CliCommand::Review(args) => review::review(args, language),
             CliCommand::Audit(args) => audit::audit(args, language),
             CliCommand::Init(args) => init::init(args, language),

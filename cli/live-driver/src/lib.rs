@@ -19,7 +19,6 @@
 //! | --- | --- |
 //! | `driver` | Validates a request, launches the run and compares it with its simulation |
 //! | `monitor` | Captures the traffic of servers, for an audit |
-//! | [`toolkit`] | Exports the parts with which another crate can run processes behind proxies |
 //! | `backend` | Presents the clients and servers to the event loop |
 //! | `client`, `adapter` | Client processes that run one of Locklab's locks, or the user's program |
 //! | `proxy`, `supervisor` | The clients' network, and the cleanup after a run |
@@ -54,7 +53,6 @@ mod service;
 mod supervisor;
 #[doc(hidden)]
 pub mod testing;
-pub mod toolkit;
 mod transform;
 mod zookeeper;
 

@@ -1,4 +1,4 @@
-//! `locklab init`: writes a working starter for `locklab run`, `race` or `review`.
+//! `locklab init`: writes a working starter for `locklab run` or `review`.
 //!
 //! The starters of the tasks are built-in scenarios. The other files are in `examples/`.
 
@@ -30,7 +30,7 @@ const CONTEXT: &str = "starter";
 #[command(mut_arg("locks", |flag| flag.help("The built-in lock of the new scenario")))]
 #[command(mut_arg("timeout", |flag| flag.hide(true)))]
 pub struct InitArgs {
-    /// What to write: the scenario of a task, a general scenario, a lock definition, a race test, or an adapter.
+    /// What to write: the scenario of a task, a general scenario, a lock definition, or an adapter.
     #[arg(value_enum, default_value = "scenario")]
     kind: Kind,
     /// The directory to write to, or the name of a .toml or .lock file. Existing files are never overwritten.
@@ -45,7 +45,6 @@ enum Kind {
     Task(Starter),
     Scenario,
     Lock,
-    Race,
     Python,
     Node,
     Java,
@@ -55,7 +54,7 @@ enum Kind {
 impl ValueEnum for Kind {
     fn value_variants<'a>() -> &'a [Kind] {
         static ALL: LazyLock<Vec<Kind>> = LazyLock::new(|| {
-            let others = [Kind::Scenario, Kind::Lock, Kind::Race, Kind::Python, Kind::Node, Kind::Java, Kind::Go];
+            let others = [Kind::Scenario, Kind::Lock, Kind::Python, Kind::Node, Kind::Java, Kind::Go];
             Starter::all().map(Kind::Task).chain(others).collect()
         });
         &ALL
@@ -66,7 +65,6 @@ impl ValueEnum for Kind {
             Kind::Task(starter) => PossibleValue::new(starter.name),
             Kind::Scenario => PossibleValue::new("scenario"),
             Kind::Lock => PossibleValue::new("lock").alias("definition"),
-            Kind::Race => PossibleValue::new("race"),
             Kind::Python => PossibleValue::new("python").alias("py"),
             Kind::Node => PossibleValue::new("node").alias("js"),
             Kind::Java => PossibleValue::new("java"),
@@ -91,7 +89,6 @@ impl Kind {
                 Language::English => example!("scenario": "scenario.toml"),
                 Language::Chinese => example!("scenario/zh": "scenario.toml"),
             },
-            Kind::Race => example!("race": "race.toml"),
             Kind::Python => example!("redis-py": "adapter.py", "requirements.txt", "review.sh"),
             Kind::Node => example!("node-redlock": "adapter.mjs", "package.json", "review.sh"),
             Kind::Java => example!("redisson": "Adapter.java", "pom.xml", "review.sh"),
@@ -137,10 +134,6 @@ pub fn init(args: &InitArgs, language: Language) -> Result<Exit, CliError> {
         Kind::Scenario => {
             tr!("Wrote {paths}. Describe your own system in it, then see one run and review the design:", paths)
         }
-        Kind::Race => tr!(
-            "Wrote {paths}. Put your own commands into it, or try the starter as it is. This runs them in a shell:",
-            paths
-        ),
         Kind::Python | Kind::Node | Kind::Java | Kind::Go => tr!(
             "Wrote {paths}. Put your own lock into {main}, or try the starter as it is. This installs its libraries \
              and runs it:",
@@ -155,7 +148,6 @@ pub fn init(args: &InitArgs, language: Language) -> Result<Exit, CliError> {
     doc.code(&match args.kind {
         Kind::Task(starter) => format!("locklab run {file}\nlocklab explain {}", starter.cured.name),
         Kind::Scenario => format!("locklab run {file}\nlocklab review {file}"),
-        Kind::Race => format!("locklab race {file}"),
         Kind::Lock => format!("locklab review {file}"),
         _ if args.dir == Path::new(".") => "sh review.sh".to_owned(),
         // The commands in the report are relative to the adapter's directory.

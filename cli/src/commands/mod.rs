@@ -8,7 +8,6 @@ pub mod explore;
 pub mod init;
 pub mod list;
 pub mod merge;
-pub mod race;
 pub mod replay;
 pub mod review;
 pub mod run;

@@ -68,7 +68,6 @@ pub fn require(path: &Path, wanted: ArgumentKind) -> Result<(), CliError> {
     }
     match Argument::resolve(&name, wanted) {
         Ok(argument) if argument.kind() != wanted => Err(argument.kind().misplaced(&name)),
-        Err(_) if wanted == ArgumentKind::RaceFile => Err(messages::no_race_file(path)),
         Ok(_) | Err(_) if wanted == ArgumentKind::ReplayCode => Ok(()),
         Ok(_) | Err(_) => path.metadata().map(drop).map_err(|error| messages::unreadable(path, &error)),
     }

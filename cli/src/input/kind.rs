@@ -20,7 +20,6 @@ pub enum ArgumentKind {
     Fault,
     History,
     ReplayCode,
-    RaceFile,
     MonitorLog,
     Shard,
     /// A Lua script.
@@ -70,7 +69,6 @@ impl ArgumentKind {
             ArgumentKind::Fault => tr!("a fault"),
             ArgumentKind::History => tr!("a saved history"),
             ArgumentKind::ReplayCode => tr!("a replay code"),
-            ArgumentKind::RaceFile => tr!("the description of an application"),
             ArgumentKind::MonitorLog => tr!("a MONITOR log"),
             ArgumentKind::Script => tr!("a Lua script; paste it into a lock definition, and review that"),
             ArgumentKind::Shard => tr!("a shard of a job"),
@@ -86,7 +84,6 @@ impl ArgumentKind {
             ArgumentKind::Lock => words(&["review", name]),
             ArgumentKind::Fault => words(&["compare", "--faults", name]),
             ArgumentKind::ReplayCode => words(&["replay", name]),
-            ArgumentKind::RaceFile => words(&["race", name]),
             ArgumentKind::MonitorLog => words(&["audit", name]),
             ArgumentKind::Script => words(&["init", "lock"]),
             ArgumentKind::Shard => words(&["merge", name]),
@@ -97,19 +94,8 @@ impl ArgumentKind {
 
     /// Says so if that command executes the file, which somebody may have sent as a harmless scenario.
     fn warning(self) -> Option<Text> {
-        match self {
-            ArgumentKind::RaceFile => Some(tr!("testing this file runs the shell commands in it, so read it first")),
-            ArgumentKind::Program(_) => Some(tr!("a review runs this program on your machine, so read it first")),
-            ArgumentKind::Scenario
-            | ArgumentKind::Lock
-            | ArgumentKind::Fault
-            | ArgumentKind::History
-            | ArgumentKind::ReplayCode
-            | ArgumentKind::MonitorLog
-            | ArgumentKind::Shard
-            | ArgumentKind::Script
-            | ArgumentKind::SourceCode(_) => None,
-        }
+        matches!(self, ArgumentKind::Program(_))
+            .then(|| tr!("a review runs this program on your machine, so read it first"))
     }
 }
 
@@ -139,12 +125,10 @@ fn json_kind(text: &str) -> Option<ArgumentKind> {
     (is_compact && has_header).then_some(ArgumentKind::History)
 }
 
-/// Recognizes a TOML file by a key that it must have. It is not parsed, because one with errors must be recognized too.
+/// Recognizes a scenario by a key that it must have. It is not parsed, because one with errors must be recognized too.
 fn toml_kind(text: &str) -> Option<ArgumentKind> {
-    if has_line(text, "[[client]]") || has_line(text, "client=[") || has_line(text, "[lock]") {
-        return Some(ArgumentKind::Scenario);
-    }
-    has_line(text, "action=").then_some(ArgumentKind::RaceFile)
+    let is_scenario = has_line(text, "[[client]]") || has_line(text, "client=[") || has_line(text, "[lock]");
+    is_scenario.then_some(ArgumentKind::Scenario)
 }
 
 fn plain_text_kind(text: &str) -> Option<ArgumentKind> {
@@ -168,7 +152,7 @@ fn has_json_key(text: &str, key: &str) -> bool {
     text.contains(&format!("\"{key}\":"))
 }
 
-/// Returns whether a line begins with `prefix`, ignoring spaces: `action=` matches `action = "curl ..."`.
+/// Returns whether a line begins with `prefix`, ignoring spaces: `client=[` matches `client = [`.
 fn has_line(text: &str, prefix: &str) -> bool {
     text.lines().any(|line| line.replace(' ', "").starts_with(prefix))
 }

@@ -47,12 +47,6 @@ pub fn unreadable(path: &Path, error: &io::Error) -> CliError {
     CliError::input(tr!("cannot read {path}: {cause}", path, cause))
 }
 
-pub fn no_race_file(path: &Path) -> CliError {
-    unreadable(path, &io::ErrorKind::NotFound.into()).hint(tr!(
-        "race runs the shell commands in a file that describes your application; to write one: locklab init race"
-    ))
-}
-
 pub fn too_large(path: &Path, limit: u64) -> CliError {
     let path = path.display().to_string();
     CliError::input(tr!("{path} is too large (limit: {limit} bytes)", path, limit))

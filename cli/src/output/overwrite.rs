@@ -57,7 +57,7 @@ fn is_supplied_by_user(file: &Path) -> bool {
     let Some(kind) = ArgumentKind::of_file(file, &text) else { return false };
     match kind {
         // A report can quote a scenario or a definition, so the whole file must be one.
-        ArgumentKind::Scenario | ArgumentKind::RaceFile => DeTable::parse(&text).is_ok(),
+        ArgumentKind::Scenario => DeTable::parse(&text).is_ok(),
         ArgumentKind::Lock => LockSpec::from_definition("existing", &text).is_ok(),
         ArgumentKind::MonitorLog | ArgumentKind::Script | ArgumentKind::Program(_) | ArgumentKind::SourceCode(_) => {
             true

@@ -15,7 +15,6 @@ mod listing;
 mod metamorphic;
 mod mysql;
 mod program;
-mod race;
 mod review;
 mod services;
 mod support;

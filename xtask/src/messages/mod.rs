@@ -24,14 +24,8 @@ const LOCKS: &str = "core/crates/locks/src/";
 const LOCK_CODE_TRANSLATOR: &str = "core/crates/view";
 
 /// The folders with the files that `locklab init` writes. The CLI's catalog translates their comments.
-const STARTERS: [&str; 6] = [
-    "examples/definition/",
-    "examples/node-redlock/",
-    "examples/race/",
-    "examples/redis-py/",
-    "examples/redisson/",
-    "examples/redsync/",
-];
+const STARTERS: [&str; 5] =
+    ["examples/definition/", "examples/node-redlock/", "examples/redis-py/", "examples/redisson/", "examples/redsync/"];
 
 /// The folder with the starters of the tasks, and the crate that translates their comments.
 const TASKS: &str = "scenarios/tasks/";

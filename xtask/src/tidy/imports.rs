@@ -1,7 +1,7 @@
 //! Enforces the layers inside the live driver, the CLI and the page. Cargo enforces those of the core.
 //!
 //! A top-level module of the live driver may import only its direct and transitive dependencies in [`LIVE`]. CLI
-//! commands must not import each other, only the places in [`RESTRICTED`] may use the live driver or `race`, and the
+//! commands must not import each other, only the places in [`RESTRICTED`] may use the live driver, and the
 //! web worker must not import the page state.
 
 use std::collections::BTreeSet;
@@ -32,7 +32,6 @@ const LIVE: &[(&str, &[&str])] = &[
     ("backend", &["client", "adapter", "postgres"]),
     ("driver", &["backend", "etcd", "zookeeper"]),
     ("monitor", &["supervisor"]),
-    ("toolkit", &["supervisor"]),
     ("probe", &["redis", "postgres", "etcd", "zookeeper"]),
     (TEST_SUPPORT, &["redis"]),
 ];
@@ -43,10 +42,7 @@ const TEST_SUPPORT: &str = "testing";
 /// Imports that only certain files may have, each with the path prefixes of those files.
 const RESTRICTED: &[(&str, &[&str])] = &[
     // These are compiled only on Unix.
-    ("locklab_live_driver", &["cli/src/platform/unix/", "cli/race/src/lab/", "cli/tests/"]),
-    ("locklab_race", &["cli/src/commands/race/"]),
-    // The decisions of `race` do not depend on its processes.
-    ("crate::lab", &["cli/race/src/lab/"]),
+    ("locklab_live_driver", &["cli/src/platform/unix/", "cli/tests/"]),
 ];
 
 /// Pairs of a path prefix and an import that is forbidden in the files under it.
@@ -201,14 +197,6 @@ mod tests {
     fn only_one_part_of_the_cli_may_use_the_live_driver() {
         assert_eq!(messages([("cli/src/runner.rs", "use locklab_live_driver::run;\n")]).len(), 1);
         assert_eq!(messages([("cli/src/platform/unix/mod.rs", "use locklab_live_driver::run;\n")]).len(), 0);
-    }
-
-    #[test]
-    fn only_its_command_may_use_race_and_only_its_lab_may_use_the_live_driver() {
-        assert_eq!(messages([("cli/src/input/kind.rs", "use locklab_race::Spec;\n")]).len(), 1);
-        assert_eq!(messages([("cli/src/commands/race/mod.rs", "use locklab_race::Spec;\n")]).len(), 0);
-        assert_eq!(messages([("cli/race/src/search.rs", "use locklab_live_driver::toolkit;\n")]).len(), 1);
-        assert_eq!(messages([("cli/race/src/lab/link.rs", "use locklab_live_driver::toolkit;\n")]).len(), 0);
     }
 
     #[test]

@@ -19,8 +19,11 @@ use super::servers::AdapterServers;
 use crate::deadline::IO_TIMEOUT;
 use crate::error::LiveError;
 use crate::proxy::Proxy;
-use crate::resp::HOUSEKEEPING;
 use crate::resp::connection::ConnectionId;
+
+/// The space-separated names of the commands that manage a connection and never touch a lock.
+const HOUSEKEEPING: &str =
+    "ASKING AUTH CLIENT CLUSTER COMMAND CONFIG ECHO HELLO INFO PING QUIT READONLY READWRITE ROLE SELECT SENTINEL";
 
 /// The maximum number of commands that are queued for one connection. Further ones stay in the socket's buffer.
 const MAX_PIPELINE: usize = 256;

@@ -16,28 +16,21 @@ const QUEUE_LENGTH: usize = 4_096;
 
 /// Decides when the data of one direction of a connection is passed on.
 pub trait Gate: Send + Sync + 'static {
-    /// A piece of the stream.
-    type Message: Send + 'static;
-
-    /// Splits newly received bytes into messages. `bytes` is empty once the sender has closed. Must not block.
-    fn receive(&self, bytes: &[u8]) -> Vec<Self::Message>;
+    /// Sees the bytes as they arrive. `bytes` is empty once the sender has closed. Must not block.
+    fn receive(&self, bytes: &[u8]);
 
     /// Passes the next message on, after any delay. An error closes the connection.
-    fn deliver(&self, message: Self::Message, target: &TcpStream) -> io::Result<()>;
+    fn deliver(&self, message: &[u8], target: &TcpStream) -> io::Result<()>;
 }
 
 /// A gate that delays nothing.
 pub struct Open;
 
 impl Gate for Open {
-    type Message = Vec<u8>;
+    fn receive(&self, _bytes: &[u8]) {}
 
-    fn receive(&self, bytes: &[u8]) -> Vec<Vec<u8>> {
-        vec![bytes.to_vec()]
-    }
-
-    fn deliver(&self, message: Vec<u8>, mut target: &TcpStream) -> io::Result<()> {
-        target.write_all(&message)
+    fn deliver(&self, message: &[u8], mut target: &TcpStream) -> io::Result<()> {
+        target.write_all(message)
     }
 }
 
@@ -50,9 +43,9 @@ pub struct Listener {
 }
 
 impl Listener {
-    /// Listens on `port`, or on any port if that is 0. If `accept` fails, the connection is dropped.
-    pub fn open(port: u16, accept: impl Fn(TcpStream) -> io::Result<()> + Send + 'static) -> io::Result<Listener> {
-        let socket = TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
+    /// Listens on a free port. If `accept` fails, the connection is dropped.
+    pub fn open(accept: impl Fn(TcpStream) -> io::Result<()> + Send + 'static) -> io::Result<Listener> {
+        let socket = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         let address = socket.local_addr()?;
         let is_closed = Arc::new(AtomicBool::new(false));
         let should_stop = Arc::clone(&is_closed);
@@ -113,8 +106,8 @@ impl ProxiedConnection {
     }
 
     /// Starts the two threads of one direction.
-    fn pump<G: Gate>(&self, source: &Arc<TcpStream>, target: &Arc<TcpStream>, gate: G) -> io::Result<()> {
-        let (sender, receiver) = mpsc::sync_channel(QUEUE_LENGTH);
+    fn pump(&self, source: &Arc<TcpStream>, target: &Arc<TcpStream>, gate: impl Gate) -> io::Result<()> {
+        let (sender, receiver) = mpsc::sync_channel::<Vec<u8>>(QUEUE_LENGTH);
         let gate = Arc::new(gate);
         let reading_gate = Arc::clone(&gate);
         let source = Arc::clone(source);
@@ -123,7 +116,7 @@ impl ProxiedConnection {
         let connection = self.clone();
         let target = Arc::clone(target);
         thread::Builder::new().spawn(move || {
-            let delivered = receiver.into_iter().try_for_each(|message| gate.deliver(message, &target));
+            let delivered = receiver.into_iter().try_for_each(|message| gate.deliver(&message, &target));
             // Close only this direction, so that a client that has stopped sending still gets its replies.
             if delivered.and_then(|()| target.shutdown(Shutdown::Write)).is_err() {
                 connection.close();
@@ -133,15 +126,16 @@ impl ProxiedConnection {
     }
 }
 
-fn read_all<G: Gate>(mut source: &TcpStream, gate: &G, queue: &mpsc::SyncSender<G::Message>) {
+fn read_all(mut source: &TcpStream, gate: &impl Gate, queue: &mpsc::SyncSender<Vec<u8>>) {
     let mut buffer = vec![0; 64 << 10];
     loop {
         let length = match source.read(&mut buffer) {
             Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
             result => result.unwrap_or(0),
         };
+        gate.receive(&buffer[..length]);
         // Sending fails only after the delivering thread has closed the connection. The next read then ends the loop.
-        let _ = gate.receive(&buffer[..length]).into_iter().try_for_each(|message| queue.send(message));
+        let _ = queue.send(buffer[..length].to_vec());
         if length == 0 {
             return;
         }
@@ -154,10 +148,10 @@ mod tests {
 
     #[test]
     fn a_client_that_has_stopped_sending_gets_the_whole_reply() {
-        let echo = Listener::open(0, |stream| io::copy(&mut &stream, &mut &stream).map(drop)).unwrap();
+        let echo = Listener::open(|stream| io::copy(&mut &stream, &mut &stream).map(drop)).unwrap();
         let target = echo.address();
         let proxy =
-            Listener::open(0, move |client| ProxiedConnection::forward(client, target, Open, Open).map(drop)).unwrap();
+            Listener::open(move |client| ProxiedConnection::forward(client, target, Open, Open).map(drop)).unwrap();
         let request = vec![7; 1 << 20];
         let mut client = TcpStream::connect(proxy.address()).unwrap();
         client.write_all(&request).unwrap();
@@ -169,7 +163,7 @@ mod tests {
 
     #[test]
     fn a_dropped_listener_frees_its_port() {
-        let port = Listener::open(0, |_| Ok(())).unwrap().address().port();
+        let port = Listener::open(|_| Ok(())).unwrap().address().port();
         assert!(TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err());
     }
 }

@@ -54,7 +54,7 @@ impl Relay {
     pub fn open(target: SocketAddr) -> io::Result<Relay> {
         let shared = Arc::new(Shared::default());
         let acceptor = Arc::clone(&shared);
-        let listener = Listener::open(0, move |replica| {
+        let listener = Listener::open(move |replica| {
             let generation = acceptor.disconnect();
             let gate = LagGate { shared: Arc::clone(&acceptor), generation, has_master_closed: AtomicBool::new(false) };
             let connection = ProxiedConnection::forward(replica, target, Open, gate)?;
@@ -135,17 +135,14 @@ impl LagGate {
 }
 
 impl Gate for LagGate {
-    type Message = Vec<u8>;
-
-    fn receive(&self, bytes: &[u8]) -> Vec<Vec<u8>> {
+    fn receive(&self, bytes: &[u8]) {
         self.has_master_closed.store(bytes.is_empty(), Ordering::SeqCst);
         self.shared.state().received += bytes.len() as u64;
         self.shared.changed.notify_all();
-        vec![bytes.to_vec()]
     }
 
-    fn deliver(&self, message: Vec<u8>, mut replica: &TcpStream) -> io::Result<()> {
-        let mut rest = message.as_slice();
+    fn deliver(&self, message: &[u8], mut replica: &TcpStream) -> io::Result<()> {
+        let mut rest = message;
         while !rest.is_empty() {
             let (released, held) = rest.split_at(self.release(rest.len())?);
             replica.write_all(released)?;

@@ -21,10 +21,6 @@ const MAX_LINE_BYTES: usize = 64 << 10;
 const MAX_NUMBER_BYTES: usize = 24;
 const MAX_DEPTH: usize = 32;
 
-/// The space-separated names of the commands that manage a connection and never touch a lock.
-pub const HOUSEKEEPING: &str =
-    "ASKING AUTH CLIENT CLUSTER COMMAND CONFIG ECHO HELLO INFO PING QUIT READONLY READWRITE ROLE SELECT SENTINEL";
-
 /// Encodes a command as an array of bulk strings.
 pub fn encode_command(command: &Command) -> Vec<u8> {
     let mut bytes = format!("*{}\r\n", command.args().len()).into_bytes();
@@ -124,11 +120,6 @@ impl Decoder {
     /// Returns whether all input has been consumed.
     pub fn is_empty(&self) -> bool {
         self.bytes.is_empty()
-    }
-
-    /// Returns the input that no frame has consumed, and starts afresh.
-    pub fn take_rest(&mut self) -> Vec<u8> {
-        std::mem::take(self).bytes
     }
 
     /// Returns the next frame, or `None` if it is incomplete. Fails on invalid or oversized input.

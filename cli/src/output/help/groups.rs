@@ -12,7 +12,7 @@ struct Group {
 
 const GROUPS: [Group; 3] = [
     Group { heading: msg!("See how locks fail:"), commands: &["run", "compare", "serve", "explain", "list"] },
-    Group { heading: msg!("Test your own system:"), commands: &["init", "review", "race", "audit", "explore"] },
+    Group { heading: msg!("Test your own system:"), commands: &["init", "review", "audit", "explore"] },
     Group { heading: msg!("Utilities:"), commands: &["replay", "doctor", "merge", "schema", "completions"] },
 ];
 

@@ -96,18 +96,14 @@ fn a_starter_leads_to_its_command() {
     let folder = Folder::new();
     folder.assert_works("init scenario", "Wrote scenario.toml");
     folder.assert_works("run scenario.toml", "locklab review scenario.toml");
-    folder.assert_hints("race scenario.toml", "locklab run scenario.toml");
     folder.assert_hints("compare scenario.toml", "locklab review scenario.toml");
     folder.assert_hints("run v3 -o report.toml --format text", "cannot be written as a .toml file");
-    folder.assert_hints("init race --lock redisson", "edit the file");
-    folder.assert_hints("race http://127.0.0.1:1/checkout", "locklab init race");
+    folder.assert_hints("init python --lock redisson", "edit the file");
     folder.assert_works("init scenario etcd.toml --lock etcd", "Wrote etcd.toml");
     folder.assert_works("run etcd.toml", "with etcd");
     folder.assert_works("init lock", "locklab review my.lock");
     folder.assert_works("init python ours", "adapter.py");
     folder.assert_hints("review ours/adapter.py", "locklab review --exec 'python3 ours/adapter.py'");
-    folder.assert_works("init race", "Wrote race.toml");
-    folder.assert_hints("run race.toml", "locklab race race.toml");
 }
 
 #[test]
@@ -163,7 +159,8 @@ fn an_unknown_flag_gets_the_usage_and_no_guess() {
 
 #[test]
 fn a_number_without_a_unit_gets_all_the_units() {
-    let flags = ["run v4 --ttl ", "compare --work ", "race --timeout ", "compare --set ttl=", "review v4 --set retry="];
+    let flags =
+        ["run v4 --ttl ", "compare --work ", "explore v4 --timeout ", "compare --set ttl=", "review v4 --set retry="];
     let keys = ["ttl", "pause", "wait", "latency", "clocks.A", "fault.1.at", "A.steps", "renew_every"];
     let settings = keys.map(|key| format!("run gc-pause --lock watchdog --set {key}="));
     for start in flags.into_iter().chain(settings.iter().map(String::as_str)) {
@@ -240,14 +237,10 @@ fn a_report_says_which_lock_it_means() {
 #[test]
 fn a_hint_that_leads_to_running_a_file_says_so() {
     let folder = Folder::new();
-    folder.copy("examples/race/race.toml", "sent/scenario.toml");
     folder.copy("examples/redis-py/adapter.py", "a;b.py");
     for command in ["", "run ", "run --live ", "review ", "explore ", "audit ", "merge ", "replay ", "run v4 --lock "] {
-        folder.assert_hints(&format!("{command}sent/scenario.toml"), "runs the shell commands");
         folder.assert_hints(&format!("{command}a;b.py"), "runs this program");
     }
-    folder.assert_hints("run sent", "runs the shell commands");
-    folder.assert_hints("trace sent/scenario.toml", "shell commands");
     folder.assert_hints("review a;b.py", "python3 'a;b.py'");
 }
 
@@ -265,6 +258,6 @@ fn the_suggested_review_keeps_a_lock_whose_server_the_file_names() {
 #[test]
 fn a_hint_names_the_file_that_was_found_in_a_folder() {
     let folder = Folder::new();
-    std::fs::write(folder.0.path().join("sent.toml"), "action = 'true'").unwrap();
-    folder.assert_hints("run .", "locklab race sent.toml");
+    std::fs::write(folder.0.path().join("sent.toml"), r#"{"shard_count": 2}"#).unwrap();
+    folder.assert_hints("run .", "locklab merge sent.toml");
 }

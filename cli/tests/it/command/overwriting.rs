@@ -18,7 +18,6 @@ fn no_command_replaces_an_input_whatever_its_name() {
         ("adapter.py", "import redis".to_owned()),
         ("scenario", read(GC_PAUSE)),
         ("lock.txt", read("docs/examples/our-lock.lock")),
-        ("race.txt", read("examples/race/race.toml")),
         ("monitor.log", read("core/tests/it/data/monitor/node-redlock.txt")),
     ] {
         let file = dir.path().join(name);

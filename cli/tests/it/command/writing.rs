@@ -98,18 +98,16 @@ fn the_starter_of_a_task_fails_until_it_is_cured() {
 
 #[test]
 fn a_starter_takes_a_file_name_and_translates_only_its_comments() {
-    for (kind, name) in [("race", "shop.toml"), ("definition", "ours.lock")] {
-        let [english, chinese] = ["en", "zh"].map(|language| {
-            let dir = tempfile::tempdir().unwrap();
-            let file = dir.path().join("new").join(name);
-            locklab(&["init", kind, file.to_str().unwrap(), "--lang", language]);
-            fs::read_to_string(file).unwrap()
-        });
-        assert_eq!(english.lines().count(), chinese.lines().count());
-        for (original, translated) in english.lines().zip(chinese.lines()) {
-            let is_prose = original.starts_with('#') && !original.contains(" = ");
-            assert_eq!(original != translated, is_prose, "{translated}");
-        }
+    let [english, chinese] = ["en", "zh"].map(|language| {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("new/ours.lock");
+        locklab(&["init", "definition", file.to_str().unwrap(), "--lang", language]);
+        fs::read_to_string(file).unwrap()
+    });
+    assert_eq!(english.lines().count(), chinese.lines().count());
+    for (original, translated) in english.lines().zip(chinese.lines()) {
+        let is_prose = original.starts_with('#') && !original.contains(" = ");
+        assert_eq!(original != translated, is_prose, "{translated}");
     }
 }
 

@@ -2,8 +2,7 @@
 
 mod build;
 mod complete;
-#[doc(hidden)]
-pub mod config;
+mod config;
 mod custom_lock;
 mod edit_kind;
 mod expectation;
@@ -37,7 +36,7 @@ mod waiting;
 mod write;
 
 pub use complete::{Completion, complete};
-pub use config::{Diagnostic, FileErrors, Place, YEAR};
+pub use config::{Diagnostic, Diagnostics, FileErrors, Place, YEAR};
 pub use custom_lock::{parse_custom_lock, with_custom_lock};
 pub use edit_kind::EditKind;
 pub use expectation::Expectation;

@@ -39,7 +39,7 @@ impl Mesh {
     /// Opens a loopback port for the server whose source address is `owner`.
     pub fn listen(&self, owner: IpAddr) -> io::Result<u16> {
         let shared = Arc::clone(&self.0);
-        let listener = Listener::open(0, move |peer| connect(&shared, peer))?;
+        let listener = Listener::open(move |peer| connect(&shared, peer))?;
         let port = listener.address().port();
         let mut state = self.0.state();
         state.owners.insert(port, owner);
@@ -117,17 +117,14 @@ struct PartitionGate {
 }
 
 impl Gate for PartitionGate {
-    type Message = Vec<u8>;
-
-    fn receive(&self, bytes: &[u8]) -> Vec<Vec<u8>> {
+    fn receive(&self, bytes: &[u8]) {
         let has_sender_closed = bytes.is_empty();
         if has_sender_closed && self.shared.state().partitions.contains(&self.link) {
             self.is_abandoned.store(true, Ordering::SeqCst);
         }
-        Open.receive(bytes)
     }
 
-    fn deliver(&self, message: Vec<u8>, target: &TcpStream) -> io::Result<()> {
+    fn deliver(&self, message: &[u8], target: &TcpStream) -> io::Result<()> {
         let is_partitioned = |state: &mut State| state.partitions.contains(&self.link);
         drop(self.shared.partitions_changed.wait_while(self.shared.state(), is_partitioned));
         if self.is_abandoned.load(Ordering::SeqCst) {
@@ -152,12 +149,12 @@ mod tests {
         let mesh = Mesh::default();
         let gate = PartitionGate { shared: Arc::clone(&mesh.0), link, is_abandoned: AtomicBool::new(false) };
         mesh.set_link(link.0, link.1, /* is_up */ false);
-        let mut messages = gate.receive(b"ACK");
+        gate.receive(b"ACK");
         if closes_meanwhile {
-            messages.extend(gate.receive(b""));
+            gate.receive(b"");
         }
         mesh.set_link(link.0, link.1, /* is_up */ true);
-        let _ = messages.into_iter().try_for_each(|message| gate.deliver(message, &target));
+        let _ = gate.deliver(b"ACK", &target);
         drop(target);
         let mut received = Vec::new();
         listener.accept().unwrap().0.read_to_end(&mut received).unwrap();

@@ -10,11 +10,14 @@ mod retired;
 mod syntax;
 
 pub use diagnostic::{Diagnostic, Diagnostics, FileErrors};
-pub use fields::{Fields, SpannedStr, TomlValue, YEAR, integer, table, wrong_type};
+pub use fields::YEAR;
 pub use problem::Place;
-pub use syntax::report_syntax_errors;
 
-pub(crate) use fields::{excerpt, span, span_value, string, tables, time_string, unknown_key, unknown_name, words};
+pub(crate) use fields::{
+    Fields, SpannedStr, TomlValue, excerpt, integer, span, span_value, string, table, tables, time_string, unknown_key,
+    unknown_name, words, wrong_type,
+};
 pub(crate) use limit::Limit;
 pub(crate) use problem::Problem;
 pub(crate) use retired::RetiredKey;
+pub(crate) use syntax::report_syntax_errors;

@@ -3,7 +3,7 @@
 use locklab_api::Error;
 use locklab_checker::UnknownName;
 use locklab_i18n::{Text, tr};
-use locklab_scenario::config::Diagnostics;
+use locklab_scenario::Diagnostics;
 
 /// An error at one line of a lesson.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

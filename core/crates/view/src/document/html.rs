@@ -212,11 +212,7 @@ impl Writer<'_> {
         let options = svg::Options {
             focus: cited.map(|(event, _)| event).collect(),
             language: self.language,
-            axis: if scene.is_about_order || detail == svg::Detail::Simple {
-                AxisMode::Adaptive
-            } else {
-                AxisMode::Linear
-            },
+            axis: if detail == svg::Detail::Simple { AxisMode::Adaptive } else { AxisMode::Linear },
             width,
             detail,
             legend: (detail == svg::Detail::Simple).then(svg::Symbols::default),

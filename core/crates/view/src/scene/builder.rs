@@ -72,7 +72,6 @@ impl<'h> Builder<'h> {
             cited: Vec::new(),
             outline: Outline::default(),
             has_round_times: false,
-            is_about_order: false,
             shared_axis: None,
         };
         Builder {

@@ -82,8 +82,6 @@ pub struct Scene {
     pub outline: Outline,
     /// Whether the axis shows only round times, as in a lesson, even where it is not to scale.
     pub has_round_times: bool,
-    /// Whether the order of the events matters more than their times, so that a report spaces them evenly.
-    pub is_about_order: bool,
     /// What its axis has in common with those of other runs; see [`Scene::share_axis`].
     pub shared_axis: Option<SharedAxis>,
 }
