@@ -45,7 +45,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: Swatinem/rust-cache@v2
-      - run: cargo build --locked --workspace --all-targets
+      - run: cargo build --locked --all-targets
   dependencies:
     runs-on: ubuntu-latest
     timeout-minutes: 10

@@ -20,7 +20,7 @@ const COMPLETIONS: [(&str, &str); 4] =
 
 /// Installs `locklab` into Cargo's `bin` directory.
 pub fn install(shell: &Shell) -> anyhow::Result<()> {
-    web::build(shell, web::Renderer::Plain)?;
+    web::build(shell)?;
     Ok(cmd!(shell, "cargo install --locked --path cli").run()?)
 }
 
@@ -32,7 +32,7 @@ pub fn build(shell: &Shell) -> anyhow::Result<()> {
             "a Linux release needs cargo-zigbuild and Zig\nhint: `pip install cargo-zigbuild` installs both",
         )?;
     }
-    web::build(shell, web::Renderer::Plain)?;
+    web::build(shell)?;
     let binary = build_binary(shell)?;
     let output = workspace::target()?.join("dist");
     shell.remove_path(&output)?;

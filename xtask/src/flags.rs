@@ -15,9 +15,6 @@ xflags::xflags! {
             repeated --skip suite: String
         }
 
-        /// Compile the optimized tests that the slow, peers, live and browser suites share.
-        cmd build-tests {}
-
         /// Run the project's own lints: module layering, file length, links and translations.
         cmd tidy {}
 
@@ -28,10 +25,7 @@ xflags::xflags! {
         cmd bless {}
 
         /// Build the web page into `web/dist`.
-        cmd web {
-            /// Render the story with the build of the test suites.
-            optional --for-tests
-        }
+        cmd web {}
 
         /// Build the web page and install `locklab` with it, as `cargo install` does.
         cmd install {}

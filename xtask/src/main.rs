@@ -7,7 +7,6 @@ mod messages;
 mod setup;
 mod tasks;
 mod test;
-mod test_build;
 mod tidy;
 mod tree;
 mod violation;
@@ -21,12 +20,10 @@ fn main() -> anyhow::Result<()> {
     let shell = &workspace::shell()?;
     match Xtask::from_env_or_exit().subcommand {
         XtaskCmd::Test(flags) => test::run(shell, &flags),
-        XtaskCmd::BuildTests(_) => test::build(shell),
         XtaskCmd::Tidy(_) => tidy::run(),
         XtaskCmd::Messages(_) => messages::update(),
         XtaskCmd::Bless(_) => tasks::bless(shell),
-        XtaskCmd::Web(flags) if flags.for_tests => web::build(shell, web::Renderer::OfTests),
-        XtaskCmd::Web(_) => web::build(shell, web::Renderer::Plain),
+        XtaskCmd::Web(_) => web::build(shell),
         XtaskCmd::Install(_) => dist::install(shell),
         XtaskCmd::Dist(_) => dist::build(shell),
         XtaskCmd::Serve(flags) => web::serve(shell, flags.port),

@@ -7,7 +7,6 @@ use xshell::{Shell, cmd};
 
 use crate::flags::{Bench, Fuzz, Screenshots};
 use crate::test;
-use crate::test_build;
 
 /// Runs the quick and slow suites, rewriting golden files instead of comparing against them.
 pub fn bless(shell: &Shell) -> anyhow::Result<()> {
@@ -30,7 +29,7 @@ pub fn screenshots(shell: &Shell, flags: &Screenshots) -> anyhow::Result<()> {
 /// Reviews the corpus, and prints how many locks get their expected findings.
 pub fn corpus(shell: &Shell) -> anyhow::Result<()> {
     let args = ["--test", "it", "--", "--ignored", "--nocapture", "contract::corpus::"];
-    Ok(test_build::optimized(shell, "test").args(args).run()?)
+    Ok(test::optimized(shell).args(args).run()?)
 }
 
 /// Runs the fuzz tests with more iterations. Their profile keeps overflow checks.
@@ -40,7 +39,7 @@ pub fn fuzz(shell: &Shell, flags: &Fuzz) -> anyhow::Result<()> {
     ensure!(exists, "unknown fuzz target `{target}`; see `cargo xtask fuzz --help`");
     let _iterations = shell.push_env("BOLERO_RANDOM_ITERATIONS", flags.iterations.unwrap_or(100_000).to_string());
     let filter = format!("fuzz::{target}");
-    Ok(test_build::optimized(shell, "test").args(["--test", "it", "--", "--include-ignored", &filter]).run()?)
+    Ok(test::optimized(shell).args(["--test", "it", "--", "--include-ignored", &filter]).run()?)
 }
 
 /// Runs a benchmark with the profile that `cargo install` uses.

@@ -1,18 +1,20 @@
 //! `cargo xtask test`: runs the test suites.
 //!
-//! The quick suite is plain `cargo test`. The slow, peer, live and browser suites share one optimized build. Their
-//! own test targets have `test = false` in the manifest, and are selected by name.
+//! The quick suite is plain `cargo test`. The slow, peer, live and browser suites share a build in which the simulation
+//! is optimized. Their own test targets have `test = false` in the manifest, and are selected by name.
 
 use std::path::Path;
 use std::time::Instant;
 use std::{env, thread};
 
 use anyhow::{bail, ensure};
-use xshell::{Shell, cmd};
+use xshell::{Cmd, Shell, cmd};
 
 use crate::flags::Test;
-use crate::test_build::optimized;
 use crate::{setup, web};
+
+/// The environment variable that optimizes the simulation, with its value. See `[profile.dev]` in Cargo.toml.
+const OPTIMIZED: (&str, &str) = ("CARGO_PROFILE_DEV_OPT_LEVEL", "2");
 
 struct Suite {
     name: &'static str,
@@ -71,11 +73,9 @@ fn select(flags: &Test) -> anyhow::Result<Vec<&str>> {
     Ok(names)
 }
 
-/// Compiles the optimized build's tests without running them.
-pub fn build(shell: &Shell) -> anyhow::Result<()> {
-    let targets =
-        ["--lib", "--bin", "locklab-bench", "--test", "it", "--test", "page", "--test", "live", "--test", "browser"];
-    Ok(optimized(shell, "test").arg("--no-run").args(targets).run()?)
+/// Returns `cargo test` for the optimized build.
+pub fn optimized(shell: &Shell) -> Cmd<'_> {
+    cmd!(shell, "cargo test").env(OPTIMIZED.0, OPTIMIZED.1)
 }
 
 /// Runs the tests that need only Rust and a C compiler.
@@ -85,22 +85,22 @@ pub fn quick(shell: &Shell) -> anyhow::Result<()> {
 
 /// Runs the tests that are marked `#[ignore]` because of their cost, and the native tests of the page.
 pub fn slow(shell: &Shell) -> anyhow::Result<()> {
-    optimized(shell, "test").args(["--no-fail-fast", "--test", "it", "--", "--ignored", "--quiet"]).run()?;
-    optimized(shell, "test").args(["--test", "page", "--", "--include-ignored", "--quiet"]).run()?;
-    optimized(shell, "test").args(["--lib", "--", "--quiet"]).run()?;
-    Ok(optimized(shell, "test").args(["--lib", "--", "--ignored", "slow_tests::"]).run()?)
+    optimized(shell).args(["--no-fail-fast", "--test", "it", "--", "--ignored", "--quiet"]).run()?;
+    optimized(shell).args(["--test", "page", "--", "--include-ignored", "--quiet"]).run()?;
+    optimized(shell).args(["--lib", "--", "--quiet"]).run()?;
+    Ok(optimized(shell).args(["--lib", "--", "--ignored", "slow_tests::"]).run()?)
 }
 
 fn lint(shell: &Shell) -> anyhow::Result<()> {
     setup::ensure_installed(shell, setup::LINTERS)?;
     cmd!(shell, "cargo fmt --all --check").run()?;
-    cmd!(shell, "cargo clippy --workspace --all-targets -- --deny warnings").run()?;
-    cmd!(shell, "cargo clippy --workspace --test live --test browser -- --deny warnings").run()?;
-    Ok(cmd!(shell, "cargo doc --workspace --lib --no-deps").env("RUSTDOCFLAGS", "--deny warnings").run()?)
+    cmd!(shell, "cargo clippy --all-targets -- --deny warnings").run()?;
+    cmd!(shell, "cargo clippy --test page --test live --test browser -- --deny warnings").run()?;
+    Ok(cmd!(shell, "cargo doc --lib --no-deps").env("RUSTDOCFLAGS", "--deny warnings").run()?)
 }
 
 fn peers(shell: &Shell) -> anyhow::Result<()> {
-    Ok(optimized(shell, "test").args(["--bin", "locklab-bench"]).run()?)
+    Ok(optimized(shell).args(["--bin", "locklab-bench"]).run()?)
 }
 
 fn live(shell: &Shell) -> anyhow::Result<()> {
@@ -111,10 +111,10 @@ fn live(shell: &Shell) -> anyhow::Result<()> {
     let folders = Path::new(&python).parent().map(Path::to_owned).into_iter().chain(env::split_paths(&path));
     let _path = shell.push_env("PATH", env::join_paths(folders)?);
     // Unit tests that need a server are marked `#[ignore]`.
-    optimized(shell, "test").args(["--lib", "--", "--ignored", "--skip", "slow_tests::"]).run()?;
+    optimized(shell).args(["--lib", "--", "--ignored", "--skip", "slow_tests::"]).run()?;
     // These tests spend about half of their time waiting for real timers.
     let threads = (thread::available_parallelism()?.get() + 1).to_string();
-    Ok(optimized(shell, "test").args(["--test", "live", "--", "--test-threads", &threads]).run()?)
+    Ok(optimized(shell).args(["--test", "live", "--", "--test-threads", &threads]).run()?)
 }
 
 fn windows(shell: &Shell) -> anyhow::Result<()> {
@@ -125,11 +125,11 @@ fn windows(shell: &Shell) -> anyhow::Result<()> {
 /// Builds the web page and runs the browser tests, passing `args` to the test harness.
 pub fn browser(shell: &Shell, args: &[&str]) -> anyhow::Result<()> {
     setup::ensure_installed(shell, setup::BROWSER)?;
-    web::build(shell, web::Renderer::OfTests)?;
-    // Also selecting a test target enables the dev-dependencies' features, so the libraries are not rebuilt.
-    optimized(shell, "build").args(["--bin", "locklab", "--test", "browser"]).run()?;
+    let _optimized = shell.push_env(OPTIMIZED.0, OPTIMIZED.1);
+    web::build(shell)?;
+    cmd!(shell, "cargo build --bin locklab").run()?;
     // Two browsers would starve each other on a small machine.
-    Ok(optimized(shell, "test").args(["--test", "browser", "--", "--test-threads", "1"]).args(args).run()?)
+    Ok(optimized(shell).args(["--test", "browser", "--", "--test-threads", "1"]).args(args).run()?)
 }
 
 #[cfg(test)]

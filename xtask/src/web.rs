@@ -3,14 +3,13 @@
 //! All URLs in the page are relative, so any static server can host the directory under any path. The CLI embeds it
 //! for `locklab serve`.
 
-use std::env::consts::EXE_SUFFIX;
 use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, ensure};
 use xshell::{Shell, cmd};
 
-use crate::{setup, test_build, workspace};
+use crate::{setup, workspace};
 
 /// A loose limit on the WebAssembly module as Brotli, to catch an accidental large dependency.
 const MAX_COMPRESSED_BYTES: usize = 3_200_000;
@@ -29,34 +28,22 @@ const SERVICE_WORKER: &str = "sw.js";
 /// The text in the service worker that the build replaces with the list of files to cache.
 const PRECACHE_PLACEHOLDER: &str = "[\"./\"]";
 
-/// The native build that renders the story. Both give the same bytes, so take the one that is needed anyway.
-#[derive(Clone, Copy)]
-pub enum Renderer {
-    /// The build of `cargo run`.
-    Plain,
-    /// The optimized build of the test suites, which takes several minutes longer.
-    OfTests,
-}
-
 /// Builds the page and runs `locklab serve`.
 pub fn serve(shell: &Shell, port: Option<u16>) -> anyhow::Result<()> {
-    build(shell, Renderer::Plain)?;
+    build(shell)?;
     let port = port.map(|port| format!("--port={port}"));
     Ok(cmd!(shell, "cargo run -- serve {port...}").run()?)
 }
 
 /// Builds the page, adding the wasm target to the toolchain if necessary.
-pub fn build(shell: &Shell, renderer: Renderer) -> anyhow::Result<()> {
+pub fn build(shell: &Shell) -> anyhow::Result<()> {
     setup::ensure_installed(shell, setup::WASM_TARGET)?;
     cmd!(shell, "cargo build --package locklab-web --target wasm32-unknown-unknown --profile web").run()?;
-    // This comes before `prerender`, which in CI may have to wait for Cargo's lock behind the tests.
-    cmd!(shell, "cargo build --package locklab-web-build").run()?;
     let module = workspace::target()?.join("wasm32-unknown-unknown/web/locklab-web.wasm");
     let staging = shell.create_temp_dir()?;
     let staging = staging.path();
     copy_assets(shell, staging)?;
-    prerender(shell, renderer, staging)?;
-    cmd!(shell, "cargo run --package locklab-web-build -- {module} {staging}").run()?;
+    cmd!(shell, "cargo run --bin locklab-web-build -- {module} {staging}").run()?;
     write_precache_list(staging)?;
     add_compressed_copies(staging)?;
     let size = fs::read(staging.join(format!("locklab_bg.wasm.{BROTLI_EXTENSION}")))?.len();
@@ -81,18 +68,6 @@ fn copy_assets(shell: &Shell, staging: &Path) -> anyhow::Result<()> {
     let styles = styles.into_iter().collect::<Result<String, _>>()?;
     shell.write_file(staging.join("drawing.css"), styles)?;
     Ok(())
-}
-
-/// Renders the story and the first picture, with the page compiled for this machine.
-fn prerender(shell: &Shell, renderer: Renderer, staging: &Path) -> anyhow::Result<()> {
-    // `cargo run` takes only one package, and would therefore resolve other features.
-    let (build, folder) = match renderer {
-        Renderer::Plain => (cmd!(shell, "cargo build --package locklab --package locklab-web"), "debug"),
-        Renderer::OfTests => (test_build::optimized(shell, "build"), "slow"),
-    };
-    build.args(["--example", "prerender"]).run()?;
-    let program = workspace::target()?.join(format!("{folder}/examples/prerender{EXE_SUFFIX}"));
-    Ok(cmd!(shell, "{program} {staging}").run()?)
 }
 
 /// Writes the list of files to cache for offline use into the service worker. A guide is cached once it is read.

@@ -1,6 +1,6 @@
 //! The top of the front page: one large picture that plays, and the scoreboard that chooses it.
 //!
-//! `examples/prerender.rs` also renders it for each cell, so that choosing works while the module loads.
+//! `cargo xtask web` also renders it for each cell, so that choosing works while the module loads.
 
 use std::rc::Rc;
 

@@ -1,10 +1,11 @@
-//! Runs wasm-bindgen on the compiled page to generate the module and JavaScript glue that a browser loads,
-//! compresses the module, converts the guides, and packs the site into one file. The directory must already have the
-//! static files.
+//! Runs wasm-bindgen on the compiled page to generate the module and JavaScript glue that a browser loads. It also
+//! renders the static pages, converts the guides, compresses the module, and packs the site into one file. The
+//! directory must already have the static files.
 //!
-//! Using it as a library means that `Cargo.lock` keeps its version equal to that of the `wasm-bindgen` crate.
+//! Using wasm-bindgen as a library means that `Cargo.lock` keeps its version equal to that of the `wasm-bindgen` crate.
 
 mod guides;
+mod prerender;
 mod single_file;
 
 use std::fs;
@@ -24,6 +25,7 @@ fn main() -> anyhow::Result<()> {
     let (Some(wasm), Some(folder), None) = (arguments.next(), arguments.next(), arguments.next()) else {
         anyhow::bail!("usage: locklab-web-build FILE.wasm DIRECTORY");
     };
+    prerender::write(folder.as_ref()).context("failed to render the static pages")?;
     guides::write(folder.as_ref()).context("failed to convert the guides")?;
     wasm_bindgen_cli_support::Bindgen::new()
         .input_path(&wasm)

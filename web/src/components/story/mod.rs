@@ -1,6 +1,6 @@
 //! The story as an article, which needs no WebAssembly.
 //!
-//! `examples/prerender.rs` renders it into the site's `story.html` and its translation, from the same decks as the
+//! `cargo xtask web` renders it into the site's `story.html` and its translation, from the same decks as the
 //! slides. Everything is visible in that file. `static/story.js` plays the pictures and holds the answers back, and
 //! printing gives a handout with the answers on its last page.
 

@@ -1,11 +1,8 @@
 //! Renders the parts of the site that need no WebAssembly: the story, the first picture of `index.html`, and the
 //! picture of each cell of its scoreboard.
-//!
-//! `cargo xtask web` runs this on a folder with a copy of `static`. It is a Cargo example so that it can use the
-//! dev-dependencies: server-side rendering then stays out of the WebAssembly module.
 
-use std::path::PathBuf;
-use std::{env, fs, io};
+use std::path::Path;
+use std::{fs, io};
 
 use locklab_core::i18n::Language;
 use locklab_web::{
@@ -15,10 +12,10 @@ use locklab_web::{
 use yew::{BaseComponent, Callback, LocalServerRenderer};
 
 /// The text in `index.html` that the first pictures replace.
-const PLACEHOLDER: &str = "<!-- examples/prerender.rs puts the first pictures here. -->";
+const PLACEHOLDER: &str = "<!-- The build puts the first pictures here. -->";
 
-fn main() -> io::Result<()> {
-    let site = PathBuf::from(env::args_os().nth(1).expect("the argument is the folder of the site"));
+/// Writes these parts into `site`, which must have a copy of `web/static`.
+pub fn write(site: &Path) -> io::Result<()> {
     for language in Language::ALL {
         let article = render::<StoryPage>(StoryProperties { language });
         fs::write(site.join(story_url(language)), format!("<!doctype html>\n{article}\n"))?;
