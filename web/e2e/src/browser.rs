@@ -43,9 +43,6 @@ const FLAGS: [&str; 11] = [
     "--hide-scrollbars",
 ];
 
-/// Chromium optimizes the module anew for each test. With inlining, that takes a third of a short test's CPU time.
-pub(crate) const CHEAP_COMPILATION: &str = "--js-flags=--no-wasm-inlining";
-
 /// A browser with a fresh profile and a dedicated driver process.
 ///
 /// Field order is drop order: the session must close before the driver exits, and the profile is deleted last.
@@ -56,38 +53,35 @@ pub struct Browser {
     _profile: TempDir,
 }
 
-/// Runs `test` in a new Chromium and then closes it.
-pub fn with_browser(
-    appearance: Appearance,
-    test: impl AsyncFnOnce(&Browser) -> anyhow::Result<()>,
-) -> anyhow::Result<()> {
-    run_test(Browser::start(appearance, &[CHEAP_COMPILATION]), test)
-}
-
-/// If the test panics, closing the session blocks on a connection owned by the runtime. The runtime therefore needs a
-/// worker thread in addition to the test thread.
-pub(crate) fn run_test(
-    start: impl Future<Output = anyhow::Result<Browser>>,
-    test: impl AsyncFnOnce(&Browser) -> anyhow::Result<()>,
-) -> anyhow::Result<()> {
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
-    runtime.block_on(async {
-        let browser = start.await?;
-        let outcome = test(&browser).await;
-        browser.driver.clone().quit().await?;
-        outcome
-    })
-}
-
 impl Browser {
     /// Starts Chromium with further command-line `flags`.
-    pub(crate) async fn start(appearance: Appearance, flags: &[&str]) -> anyhow::Result<Browser> {
+    pub(crate) async fn start(flags: &[&str]) -> anyhow::Result<Browser> {
         let profile = tempfile::Builder::new().prefix("locklab-browser-").tempdir()?;
         let (process, port) = start_driver()?;
-        let driver = connect(port, capabilities(appearance, &profile, flags)?).await?;
+        let driver = connect(port, capabilities(&profile, flags)?).await?;
         let browser = Browser { driver, _driver_process: process, _profile: profile };
-        browser.emulate(appearance).await?;
+        browser.emulate(Appearance::default()).await?;
         Ok(browser)
+    }
+
+    /// Replaces Chromium's tabs with a new one, and clears the storage of every site, the cache and the console log.
+    ///
+    /// Emulated settings and network conditions belong to a tab, so they end with it.
+    pub(crate) async fn reset(&self) -> anyhow::Result<()> {
+        let old_tabs = self.driver.windows().await?;
+        let new_tab = self.driver.new_tab().await?;
+        for tab in old_tabs {
+            self.driver.switch_to_window(tab).await?;
+            self.driver.close_window().await?;
+        }
+        self.driver.switch_to_window(new_tab).await?;
+        let cdp = self.driver.cdp();
+        cdp.send_raw("Storage.clearDataForOrigin", json!({ "origin": "*", "storageTypes": "all" })).await?;
+        cdp.send_raw("Network.clearBrowserCache", json!({})).await?;
+        // The driver lets a new tab save its downloads in the working directory. Tests read them from the page.
+        cdp.send_raw("Browser.setDownloadBehavior", json!({ "behavior": "deny" })).await?;
+        self.driver.browser_log().await?;
+        Ok(())
     }
 
     /// Starts Firefox, which lacks the emulation and the console log that the other methods need.
@@ -223,11 +217,7 @@ fn start_driver() -> anyhow::Result<(Process, u16)> {
     start().context("failed to start chromedriver")
 }
 
-fn capabilities(
-    appearance: Appearance,
-    profile: &TempDir,
-    flags: &[&str],
-) -> anyhow::Result<impl Into<thirtyfour::Capabilities> + use<>> {
+fn capabilities(profile: &TempDir, flags: &[&str]) -> anyhow::Result<impl Into<thirtyfour::Capabilities> + use<>> {
     let mut capabilities = DesiredCapabilities::chrome();
     if Path::new(HEADLESS_SHELL).exists() {
         capabilities.set_binary(HEADLESS_SHELL)?;
@@ -237,7 +227,7 @@ fn capabilities(
         capabilities.add_arg(flag)?;
     }
     capabilities.add_arg(&format!("--user-data-dir={}", profile.path().display()))?;
-    capabilities.add_arg(&format!("--lang={}", locale(appearance.language)))?;
+    capabilities.add_arg(&format!("--lang={}", locale(Appearance::default().language)))?;
     capabilities.add_arg(&format!("--host-resolver-rules=MAP {INSECURE_HOST} 127.0.0.1"))?;
     capabilities.add_arg("--no-proxy-server")?;
     capabilities.set_browser_log_level(LoggingPrefsLogLevel::All)?;

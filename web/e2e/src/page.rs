@@ -11,8 +11,9 @@ use thirtyfour::extensions::query::ElementQueryable;
 use thirtyfour::{By, WebDriver, WebElement};
 
 use crate::appearance::Appearance;
-use crate::browser::{Browser, CHEAP_COMPILATION, run_test, target_directory};
+use crate::browser::{Browser, target_directory};
 use crate::server::PageServer;
+use crate::session::{with_browser, with_own_browser};
 
 /// The page open in a browser. Dereferences to the [`WebDriver`].
 #[derive(Debug)]
@@ -21,31 +22,26 @@ pub struct Page<'a> {
     server: &'a PageServer,
 }
 
-/// Starts a server and Chromium, opens the workbench and runs `test`.
+/// Starts a server, opens the workbench in the shared Chromium and runs `test`.
 pub fn visit(appearance: Appearance, test: impl AsyncFnOnce(&Page) -> anyhow::Result<()>) -> anyhow::Result<()> {
-    visit_with(Browser::start(appearance, &[CHEAP_COMPILATION]), test)
+    with_browser(appearance, async |browser| visit_with(browser, test).await)
 }
 
-/// Like [`visit`], but Chromium compiles the module as it does for a user.
+/// Like [`visit`], but in a new Chromium that compiles the module as it does for a user.
 pub fn visit_for_benchmark(test: impl AsyncFnOnce(&Page) -> anyhow::Result<()>) -> anyhow::Result<()> {
-    visit_with(Browser::start(Appearance::default(), &[]), test)
+    with_own_browser(Browser::start(&[]), async |browser| visit_with(browser, test).await)
 }
 
 /// Starts a server and Firefox, opens the workbench and runs `test`.
 pub fn visit_in_firefox(test: impl AsyncFnOnce(&Page) -> anyhow::Result<()>) -> anyhow::Result<()> {
-    visit_with(Browser::start_firefox(), test)
+    with_own_browser(Browser::start_firefox(), async |browser| visit_with(browser, test).await)
 }
 
-fn visit_with(
-    start: impl Future<Output = anyhow::Result<Browser>>,
-    test: impl AsyncFnOnce(&Page) -> anyhow::Result<()>,
-) -> anyhow::Result<()> {
+async fn visit_with(browser: &Browser, test: impl AsyncFnOnce(&Page) -> anyhow::Result<()>) -> anyhow::Result<()> {
     let server = PageServer::start()?;
-    run_test(start, async |browser| {
-        let page = Page { server: &server, browser };
-        page.open("").await?;
-        test(&page).await
-    })
+    let page = Page { server: &server, browser };
+    page.open("").await?;
+    test(&page).await
 }
 
 impl Page<'_> {

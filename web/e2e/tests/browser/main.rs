@@ -8,6 +8,7 @@ mod front;
 mod game;
 mod gestures;
 mod import;
+mod isolation;
 mod lessons;
 mod matrix;
 mod navigation;
