@@ -11,7 +11,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [quick, slow peers, lint windows, live, browser]
+        suite: [quick, slow, lint, live, browser]
     runs-on: ubuntu-latest
     # As root on Debian, a suite installs the servers and browsers that it needs.
     container: rust:1-bookworm

@@ -6,6 +6,8 @@ on:
 permissions:
   contents: read
 jobs:
+  test:
+    uses: ./.github/workflows/weekly.yml
   build:
     strategy:
       matrix:
@@ -39,7 +41,7 @@ jobs:
           path: target/dist/${{ matrix.files }}
           if-no-files-found: error
   publish:
-    needs: build
+    needs: [test, build]
     runs-on: ubuntu-latest
     permissions:
       contents: write

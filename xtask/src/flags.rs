@@ -7,12 +7,11 @@ xflags::xflags! {
     cmd xtask {
         /// Run the tests. By default only the `quick` suite runs, which is plain `cargo test`.
         cmd test {
-            /// The suites to run: quick, slow, lint, peers, live, browser, windows.
+            /// The suites to run: quick, slow, lint, live, browser, rustdoc, peers, windows. As root on Debian, a suite
+            /// installs the servers and browsers that it needs.
             repeated suite: String
-            /// Run every suite. As root on Debian this installs missing servers and the browser.
+            /// Run every suite, or those named, in full: all random inputs, and all scenarios on every Redis version.
             optional --all
-            /// Leave out a suite.
-            repeated --skip suite: String
         }
 
         /// Run the project's own lints: module layering, file length, links and translations.

@@ -1,5 +1,8 @@
 //! `cargo xtask test`: runs the test suites.
 //!
+//! There are two tiers. `.ci/run` has the quick, slow, lint, live and browser suites, which an ordinary change can
+//! break. `--all` adds the other suites, and sets [`FULL_TIER`].
+//!
 //! The quick suite is plain `cargo test`. The slow, peer, live and browser suites share a build in which the simulation
 //! is optimized. Their own test targets have `test = false` in the manifest, and are selected by name.
 
@@ -16,25 +19,31 @@ use crate::{setup, web};
 /// The environment variable that optimizes the simulation, with its value. See `[profile.dev]` in Cargo.toml.
 const OPTIMIZED: (&str, &str) = ("CARGO_PROFILE_DEV_OPT_LEVEL", "2");
 
+/// The environment variable that makes random tests use their full number of inputs, and live tests run every scenario
+/// on every Redis version.
+pub const FULL_TIER: &str = "LOCKLAB_TEST_ALL";
+
 struct Suite {
     name: &'static str,
     description: &'static str,
     run: fn(&Shell) -> anyhow::Result<()>,
 }
 
-const SUITES: [Suite; 7] = [
+const SUITES: [Suite; 8] = [
     Suite { name: "quick", description: "`cargo test`: the core and the CLI", run: quick },
     Suite { name: "slow", description: "long searches, reviews and fuzzing; the page's state", run: slow },
-    Suite { name: "lint", description: "rustfmt, clippy and rustdoc", run: lint },
-    Suite { name: "peers", description: "cross-checks against stateright", run: peers },
+    Suite { name: "lint", description: "rustfmt and clippy", run: lint },
     Suite { name: "live", description: "real Redis, etcd, ZooKeeper and PostgreSQL servers", run: live },
     Suite { name: "browser", description: "the web page in Chromium and Firefox", run: |shell| browser(shell, &[]) },
+    Suite { name: "rustdoc", description: "the API documentation builds without warnings", run: rustdoc },
+    Suite { name: "peers", description: "cross-checks against stateright", run: peers },
     Suite { name: "windows", description: "the CLI and its tests compile for Windows", run: windows },
 ];
 
 /// Runs the selected suites, continuing after a failure, and prints a summary that also lists the suites left out.
 pub fn run(shell: &Shell, flags: &Test) -> anyhow::Result<()> {
     let selected = select(flags)?;
+    let _tier = flags.all.then(|| shell.push_env(FULL_TIER, "1"));
     let mut summary = Vec::new();
     let mut failed = Vec::new();
     for Suite { name, description, run } in SUITES {
@@ -52,25 +61,23 @@ pub fn run(shell: &Shell, flags: &Test) -> anyhow::Result<()> {
     }
     println!("\n{}", summary.join("\n"));
     if !flags.all {
-        println!("Run every suite with `cargo xtask test --all`.");
+        println!("Run every suite in full with `cargo xtask test --all`.");
     }
-    ensure!(failed.is_empty(), "tests failed; rerun them with `cargo xtask test {}`", failed.join(" "));
+    let tier = if flags.all { " --all" } else { "" };
+    ensure!(failed.is_empty(), "tests failed; rerun them with `cargo xtask test {}{tier}`", failed.join(" "));
     Ok(())
 }
 
 fn select(flags: &Test) -> anyhow::Result<Vec<&str>> {
     let known = SUITES.map(|suite| suite.name);
-    if let Some(name) = flags.suite.iter().chain(&flags.skip).find(|name| !known.contains(&name.as_str())) {
+    if let Some(name) = flags.suite.iter().find(|name| !known.contains(&name.as_str())) {
         bail!("unknown suite `{name}`; expected one of: {}", known.join(", "));
     }
-    let mut names = match flags.suite.as_slice() {
-        _ if flags.all => known.to_vec(),
+    Ok(match flags.suite.as_slice() {
+        [] if flags.all => known.to_vec(),
         [] => vec!["quick"],
         names => names.iter().map(String::as_str).collect(),
-    };
-    names.retain(|name| !flags.skip.iter().any(|skipped| skipped == name));
-    ensure!(!names.is_empty(), "--skip leaves no suite to run");
-    Ok(names)
+    })
 }
 
 /// Returns `cargo test` for the optimized build.
@@ -95,7 +102,10 @@ fn lint(shell: &Shell) -> anyhow::Result<()> {
     setup::ensure_installed(shell, setup::LINTERS)?;
     cmd!(shell, "cargo fmt --all --check").run()?;
     cmd!(shell, "cargo clippy --all-targets -- --deny warnings").run()?;
-    cmd!(shell, "cargo clippy --test page --test live --test browser -- --deny warnings").run()?;
+    Ok(cmd!(shell, "cargo clippy --test page --test live --test browser -- --deny warnings").run()?)
+}
+
+fn rustdoc(shell: &Shell) -> anyhow::Result<()> {
     Ok(cmd!(shell, "cargo doc --lib --no-deps").env("RUSTDOCFLAGS", "--deny warnings").run()?)
 }
 
@@ -137,15 +147,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_without_quick_complements_the_default() {
-        let default = Test { suite: vec![], all: false, skip: vec![] };
-        let rest = Test { suite: vec![], all: true, skip: vec!["quick".into()] };
-        assert_eq!([select(&default).unwrap(), select(&rest).unwrap()].concat(), SUITES.map(|suite| suite.name));
+    fn all_selects_every_suite_unless_some_are_named() {
+        assert_eq!(select(&Test { suite: vec![], all: true }).unwrap(), SUITES.map(|suite| suite.name));
+        assert_eq!(select(&Test { suite: vec!["slow".into()], all: true }).unwrap(), ["slow"]);
     }
 
     #[test]
     fn an_unknown_suite_is_rejected_with_the_valid_names() {
-        let error = select(&Test { suite: vec!["life".into()], all: false, skip: vec![] }).unwrap_err().to_string();
+        let error = select(&Test { suite: vec!["life".into()], all: false }).unwrap_err().to_string();
         assert!(error.contains("`life`") && error.contains("live, browser"), "{error}");
     }
 }

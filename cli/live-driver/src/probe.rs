@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    #[ignore = "needs Redis; run by cargo xtask test --all"]
+    #[ignore = "needs Redis; run by cargo xtask test live"]
     fn redis_follows_the_virtual_clock_to_the_millisecond() {
         let capabilities = probe();
         capabilities.redis.expect("redis-server is installed: apt-get install redis-server");

@@ -1,6 +1,6 @@
 //! End-to-end tests of live runs. They need Redis, etcd, ZooKeeper, PostgreSQL, PgBouncer and MariaDB.
 //!
-//! Run them with `cargo test --test live`, or with `cargo xtask test --all`, which also installs the servers.
+//! Run them with `cargo test --test live`, or with `cargo xtask test live`, which also installs the servers.
 
 #![cfg(unix)]
 

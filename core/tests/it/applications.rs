@@ -167,7 +167,7 @@ fn a_definition_keeps_its_behavior_on_a_quorum() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_lock_finishes_or_rejects_each_behavior() {
     let behaviors = [
         "steps = ['lock', 'check', 'unlock'], wait = '0s', on_acquire_failure = 'unlock'",

@@ -125,7 +125,7 @@ fn holds_and_overruns_match_what_the_programs_did() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn healthy_runs_of_sound_locks_have_no_finding() {
     for (name, log) in SOUND {
         let family = reviewed(&healthy_part(log).join("\n")).families.remove(0);
@@ -135,7 +135,7 @@ fn healthy_runs_of_sound_locks_have_no_finding() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_review_of_a_draft_has_the_findings_of_the_original() {
     for (name, log) in FAULTY.into_iter().chain(SOUND).take(6) {
         let draft = definition(only_family(log).draft.definition.english());
@@ -243,7 +243,7 @@ fn databases_and_restarted_logs_are_kept_apart() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_flood_of_deduplication_keys_does_not_displace_a_lock() {
     let mut lines =
         Vec::from(["0 a SET job aaaaaaaa NX EX 9", "1 a DEL job", "2 a SET job bbbbbbbb NX EX 9"].map(String::from));
@@ -262,7 +262,7 @@ fn a_lock_is_found_in_a_family_of_keys_that_are_written_only_once() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn keys_that_are_deleted_in_bulk_are_not_locks() {
     let keys: Vec<String> = (0..20_000).map(|id| format!("seen:{id}")).collect();
     let mut lines: Vec<String> = keys.iter().map(|key| format!("0 a SET {key} 1 NX EX 60")).collect();
@@ -271,7 +271,7 @@ fn keys_that_are_deleted_in_bulk_are_not_locks() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_size_of_a_script_is_limited() {
     let call = format!("1 lua SET page {};", "x".repeat(1 << 20));
     let lines = format!("1 a EVALSHA 0f 0; {} 900 a SET job aaaaaaaa NX EX 9; 901 a DEL job", call.repeat(17));
@@ -314,7 +314,7 @@ fn keys_without_a_token_have_defects_only_if_somebody_waits_for_them() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_short_token_is_shared_only_if_a_rival_has_it_too() {
     for (rival, expected) in [("web2", &[][..]), ("web1", &["shared-token:acquire"])] {
         let lines = format!(
@@ -326,7 +326,7 @@ fn a_short_token_is_shared_only_if_a_rival_has_it_too() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_renewal_may_set_another_ttl_and_need_not_be_followed_by_a_release() {
     let leader =
         "0 a SET job aaaaaaaa NX PX 5000; 1 a EVAL @renew 1 job aaaaaaaa 30000; 1 lua GET job; 1 lua PEXPIRE job 30000";
@@ -393,7 +393,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 1_000, rng_seed: prop::test_runner::RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
     #[test]
-    #[ignore = "slow; run by cargo xtask test --all"]
+    #[ignore = "slow; run by cargo xtask test slow"]
     fn damage_to_a_healthy_log_invents_no_violation(
         lock in 0..SOUND.len(),
         start in 0..150_usize,

@@ -55,7 +55,7 @@ fn witness_scenario(witness: &Witness) -> Scenario {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn cells_have_the_expected_verdicts() {
     let table = [
         ("none", FailureMode::Pause, CellVerdict::Corrupted),
@@ -116,7 +116,7 @@ fn cells_have_the_expected_verdicts() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn each_version_is_no_worse_than_its_predecessor_except_in_known_cells() {
     let exceptions = [
         "long-work, pause, pause-after-check, delay-release, clock-server, clock-majority, long-work+crash-holding, \
@@ -138,7 +138,7 @@ fn each_version_is_no_worse_than_its_predecessor_except_in_known_cells() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn longer_work_does_not_hide_a_partition_during_the_acquire() {
     for work in ["200ms", "1s", "2s", "2500ms"] {
         assert_eq!(timed_cell("etcd+none", FailureMode::Partition, "", work).verdict, CellVerdict::Corrupted, "{work}");
@@ -148,7 +148,7 @@ fn longer_work_does_not_hide_a_partition_during_the_acquire() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_example_of_a_cell_has_its_fault_during_the_work() {
     let faults = |name, failure_mode| timed_cell(name, failure_mode, "", "").witness.and_then(|it| it.faults).unwrap();
     assert_eq!(faults("v4", FailureMode::Pause), r#"[{ pause = "A", for = "5s", at = "A.read" }]"#);
@@ -176,7 +176,7 @@ fn the_first_line_follows_from_the_results_and_names_no_winner() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_lock_runs_the_requested_work_and_ttl() {
     for name in VERSIONS {
         for failure_mode in [FailureMode::CrashHolding, FailureMode::Partition, FailureMode::LongWork] {
@@ -237,7 +237,7 @@ fn fencing_keeps_data_safe_despite_overlap() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn witnesses_reproduce_their_violations() {
     let mut checked = 0;
     for name in ["setnx-del", "token-lua", "fenced+fencing", "none+script"] {
@@ -268,7 +268,7 @@ fn inapplicable_cells_give_a_reason() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn cells_are_deterministic() {
     assert_eq!(cell("redlock", FailureMode::Partition), cell("redlock", FailureMode::Partition));
 }
@@ -300,7 +300,7 @@ fn locks_are_paired_with_their_protections() {
 
 /// The expected figures are worked out by hand, from a round trip of 2 ms and 10 ms of work.
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn prices_agree_with_arithmetic() {
     let price = |name| Price::measure(&mechanism(name), Timing::default()).expect("the lock is applicable");
     let (single, redlock, row) = (price("token-lua"), price("redlock"), price("for-update+transaction"));
@@ -352,7 +352,7 @@ fn serialized_names_match_command_line_names() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn verdicts_do_not_depend_on_the_scale_of_the_ttl() {
     for failure_mode in FailureMode::ALL {
         let verdict = |ttl| timed_cell("constant-token", failure_mode, ttl, "").verdict;

@@ -45,7 +45,7 @@ fn replay(cell: &DesignCell) -> Option<RunVerdict> {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_result_of_a_full_review_can_be_replayed() {
     let request = DesignRequest::new(RunSpec::new(ScenarioSource::new("orders", ORDERS)));
     let report = review_design(&DesignRequest { is_detailed: true, ..request }).unwrap();
@@ -68,7 +68,7 @@ fn every_result_of_a_full_review_can_be_replayed() {
 
 /// In each of these, the damage needs a rival within a window that is far shorter than the lease.
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_rival_arrives_at_the_worst_moment() {
     for (settings, condition) in [
         ("ttl=30s ; lock.retry=5s ; fault=[{pause='A',at='9s',for='28.1s'}]", Condition::WorstMoment),

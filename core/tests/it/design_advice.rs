@@ -20,7 +20,7 @@ fn request(scenario: &Scenario, only: FailureMode) -> DesignRequest {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn no_search_of_a_starter_is_cut_short() {
     for starter in Starter::all() {
         complete_review(&DesignRequest::new(RunSpec::from(&starter.harmful.scenario())));
@@ -29,7 +29,7 @@ fn no_search_of_a_starter_is_cut_short() {
 
 /// The counts are the same on every machine, so a slowdown shows here. They have about a tenth to spare.
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_review_in_the_readme_is_complete_within_its_steps() {
     let effort = complete_review(&DesignRequest::new(RunSpec::new(ScenarioSource::new("orders", ORDERS)))).effort;
     assert!(effort.steps <= 114_000 && effort.runs <= 8_600, "{effort:?}");
@@ -37,7 +37,7 @@ fn the_review_in_the_readme_is_complete_within_its_steps() {
 
 /// A third of this lease is no whole number of milliseconds, and the locks round it differently.
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_search_with_endless_polls_and_renewals_is_complete() {
     for (lock, fault) in [
         ("lock.kind=zookeeper ; ttl=20s", FailureMode::Partition),
@@ -56,7 +56,7 @@ fn complete_review(request: &DesignRequest) -> DesignReport {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_design_meets_other_rivals_than_its_own_copy() {
     assert_files([
         ("lone-payment", expect!["Safe"]),
@@ -69,7 +69,7 @@ fn a_design_meets_other_rivals_than_its_own_copy() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_lock_and_its_use_are_repaired_first() {
     assert_files([
         ("long-lease", expect!["Broken renew"]),
@@ -80,7 +80,7 @@ fn the_lock_and_its_use_are_repaired_first() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn tasks_without_a_lock_get_their_usual_cures() {
     assert_files([
         ("absent-row", expect!["Broken unique-index"]),
@@ -91,7 +91,7 @@ fn tasks_without_a_lock_get_their_usual_cures() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_call_without_a_key_keeps_its_servers_and_gets_a_claim() {
     let report = review(&with_crash(Scenario::parse("job", &file("etcd-by-count")).unwrap()).to_toml());
     assert_eq!(report.edits(), ["claim"]);
@@ -164,7 +164,7 @@ fn the_printed_debit_has_its_condition() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn passes_that_an_outside_search_refuted_are_gone() {
     for name in ["goes-on-after-timeout", "debit-and-fee", "jobs-share-try-lock", "short-redelivery", "few-attempts"] {
         let (design, passes) = best_under(&Scenario::parse(name, &file(name)).unwrap(), &[FailureMode::DropReply]);
@@ -201,7 +201,7 @@ fn a_misuse_of_the_lock_has_its_own_repair() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_timestamp_that_comes_back_is_found() {
     let settings =
         "lock.kind=none ; stored_in=mysql ; guard=timestamp ; resource.resolution=1ms ; on_write_rejected=retry";
@@ -241,7 +241,7 @@ fn a_claim_is_not_moved_into_the_transaction_of_another_lock() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_review_of_a_repaired_lock_finds_no_defect() {
     for name in [
         "setnx-unchecked",

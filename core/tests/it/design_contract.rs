@@ -110,7 +110,7 @@ fn the_parent_row_edit_states_what_it_relies_on() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_report_says_who_shares_a_key_and_which_resources_it_split() {
     let stay = report(&edited("key-per-user", "lock.key=lock:{stock}"));
     assert!(text(&stay).contains("Requests share the lock key `lock:{stock}` only if they have the same `stock`."));
@@ -123,7 +123,7 @@ fn a_report_says_who_shares_a_key_and_which_resources_it_split() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn designs_with_several_cells_get_their_cures() {
     assert_answers([
         (edited("transfer", ""), expect!["Broken atomic"]),
@@ -143,7 +143,7 @@ fn a_report_says_so_if_a_repeat_could_only_be_tested_on_the_last_item() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn two_users_deadlock_at_two_cells_although_each_has_its_own_lock() {
     assert!(is_harmed_without_fault(&edited("row-and-key-cycle", "")));
     assert!(!is_harmed_without_fault(&edited("row-and-key-cycle", "resource.stock.belongs_to=wallet")));
@@ -166,7 +166,7 @@ fn an_order_is_repaired_unless_a_common_key_keeps_the_requests_apart() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_report_names_the_deadlock_of_a_transfer_that_does_not_retry() {
     let names_deadlock = |reaction: &str| {
         let steps = "A.steps=['begin','atomic payer amount=-30','atomic payee amount=30','commit']";

@@ -101,7 +101,7 @@ fn an_edit_of_a_lock_has_the_names_of_its_library() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_edit_shows_in_the_listing() {
     let mut hidden = Vec::new();
     for built_in in library::all() {

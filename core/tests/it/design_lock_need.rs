@@ -15,6 +15,7 @@ use proptest::test_runner::TestRunner;
 use crate::design::scenario;
 use crate::design_random::pick;
 use crate::design_search::{design, system};
+use crate::support::random_inputs;
 
 const VERSION: &str = "guard=version ; on_write_rejected=retry";
 const LEDGER: &str = "resource.kind=ledger ; resource.minimum=none";
@@ -156,11 +157,11 @@ fn a_report_names_a_fault_of_the_file_that_was_not_searched() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn no_failure_of_the_real_lock_damages_a_random_design_that_does_not_need_it() {
     let runner = &mut TestRunner::deterministic();
     let (mut passed, mut damaged_in_runs, mut damaged_in_search) = (0, 0, 0);
-    for _ in 0..60 {
+    for _ in 0..random_inputs(60) {
         let design = random_design(runner);
         let (run, is_refuted) = (damaging_run(&design, runner), search_finds_damage(&design));
         if can_lose_lock(&design) {
@@ -170,13 +171,14 @@ fn no_failure_of_the_real_lock_damages_a_random_design_that_does_not_need_it() {
         damaged_in_runs += usize::from(run.is_some());
         damaged_in_search += usize::from(is_refuted);
     }
-    assert!(passed >= 15 && damaged_in_search >= 15, "{passed} passed and {damaged_in_search} were damaged");
+    let enough = random_inputs(15);
+    assert!(passed >= enough && damaged_in_search >= enough, "{passed} passed and {damaged_in_search} were damaged");
     assert!(damaged_in_runs * 2 >= damaged_in_search, "the runs are too weak: they damaged {damaged_in_runs}");
 }
 
 /// The answer rests on a search of two requests, but a failed lock lets any number in.
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn five_requests_do_no_harm_to_a_design_that_does_not_need_its_lock() {
     let (mut passed, mut needs_a_crowd) = (0, 0);
     for (task, update) in TASKS {

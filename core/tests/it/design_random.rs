@@ -48,9 +48,9 @@ fn the_advice_for_a_random_design_withstands_a_pause() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_advice_for_random_designs_withstands_random_faults() {
-    check_random_designs(8, &FAULTS);
+    check_random_designs(crate::support::random_inputs(8), &FAULTS);
 }
 
 fn check_random_designs(count: usize, faults: &'static [(FailureMode, &str)]) {

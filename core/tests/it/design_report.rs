@@ -23,7 +23,7 @@ fn assert_says_in_order(report: &str, parts: &[&str]) {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_review_starts_from_the_users_numbers_and_has_a_round_example() {
     let report = screen("lock.kind=redisson ; ttl=30s ; fault=[{pause='A',at='A.read',for='5s'}]", FailureMode::Pause);
     assert_says_in_order(
@@ -43,7 +43,7 @@ fn a_review_starts_from_the_users_numbers_and_has_a_round_example() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_short_pause_is_not_called_safe_if_the_files_faults_do_harm() {
     let faults = "fault=[{pause='A',at='0s',for='5s'},{delay='request',client='A',at='1m',by='5s'}]";
     let report = screen(faults, FailureMode::CommandDelete);
@@ -51,7 +51,7 @@ fn a_short_pause_is_not_called_safe_if_the_files_faults_do_harm() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_pause_is_not_called_safe_beside_another_fault_that_uses_up_the_lease() {
     for other in ["{pause='A',at='A.before-write',for='5s'}", "{slow='resource',at='0s',by='3s',for='20s'}"] {
         let faults = format!("fault=[{{pause='A',at='A.acquired',for='5s'}},{other}]");

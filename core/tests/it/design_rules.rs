@@ -22,7 +22,7 @@ fn edits(report: &DesignReport) -> String {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn each_design_gets_only_its_fix_and_is_told_its_cause() {
     for (name, mode, fix, cause) in [
         ("two-keys", Pause, expect!["atomic"], "they held different locks"),
@@ -43,7 +43,7 @@ fn each_design_gets_only_its_fix_and_is_told_its_cause() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn work_that_an_added_fault_leaves_unfinished_lowers_no_verdict() {
     let report = review(&file("signup-mail"), CrashHolding);
     assert!(report.passed() && report.hardening[0].risk.english().contains("can lose the third-party call"));
@@ -51,7 +51,7 @@ fn work_that_an_added_fault_leaves_unfinished_lowers_no_verdict() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn harm_that_only_the_fixed_design_has_is_its_price() {
     for (lock, is_price) in [("setnx-del", true), ("setnx-expire", false)] {
         let crash = format!("lock.kind={lock} ; fault=[{{crash='A',at='A.acquire-executed'}}]");
@@ -61,7 +61,7 @@ fn harm_that_only_the_fixed_design_has_is_its_price() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn one_bug_gets_one_edit_and_the_rest_is_hardening() {
     let report = review(&design("read, lock, 1s, write, unlock", &["lock.kind=set-nx-ex"]).to_toml(), Pause);
     assert_eq!(edits(&report), "read-inside");
@@ -69,7 +69,7 @@ fn one_bug_gets_one_edit_and_the_rest_is_hardening() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn waits_and_attempts_are_judged_with_the_files_own_clients() {
     let waits = "steps = ['lock', '1s', 'atomic', 'unlock'], wait = '3s'";
     let retries = "steps = ['read', '1s', 'write'], on_write_rejected = 'retry', write_attempts = 3";
@@ -93,7 +93,7 @@ fn waits_and_attempts_are_judged_with_the_files_own_clients() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_lease_that_outlasts_the_schedule_is_shortened_although_the_file_has_no_crash() {
     for (ttl, fix) in [("1d", "short-lease=30s"), ("5m", "")] {
         let settings = format!("resource.kind=work ; wait=0s ; runs=2 ; every=10m ; ttl={ttl}");
@@ -102,7 +102,7 @@ fn a_lease_that_outlasts_the_schedule_is_shortened_although_the_file_has_no_cras
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn an_example_comes_from_the_middle_of_the_failing_range() {
     let job = "resource.kind=job ; skip_if_done=true ; wait=0s ; ttl=5m ; B.starts=1h";
     let report = review(&design("lock, read, call, 10m, write, unlock", &[job]).to_toml(), CommandDelete);
@@ -125,7 +125,7 @@ fn a_row_lock_that_ends_before_the_write_is_named() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn advice_that_outside_testers_refuted_stays_corrected() {
     let job = "resource.kind=job ; skip_if_done=true ; stored_in=postgresql ; third_party.idempotency_key=true";
     let cron = "wait=0s ; runs=4 ; every=5m ; ttl=1h ; fault=[{crash='A',at='A.acquired + 1s'}]";
@@ -177,7 +177,7 @@ fn a_time_limit_that_cuts_off_the_job_does_not_change_the_advice() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_fix_is_for_the_harm_in_the_file() {
     let job = "title = 'job'\nlock = { kind = 'setnx-del', wait = '0s' }\nresource.kind = 'job'
         client = [{ name = 'A', steps = ['lock', '15s', 'call', 'unlock'], every = '1m', runs = 3 }]

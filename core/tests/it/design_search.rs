@@ -108,7 +108,7 @@ pub fn review(text: &str) -> DesignReport {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn designs_that_once_got_wrong_advice_get_their_fix() {
     let cases = [
         ("lease-on-cluster", expect!["Safe"]),
@@ -128,7 +128,7 @@ fn designs_that_once_got_wrong_advice_get_their_fix() {
 
 /// These are the failing designs of an exhaustive, untimed model of two clients.
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_design_that_is_not_exactly_once_is_repaired() {
     let locked = |steps: &str, settings: &[&str]| design(&format!("lock, {steps}, unlock"), settings);
     assert_answers([
@@ -153,7 +153,7 @@ fn every_design_that_is_not_exactly_once_is_repaired() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_transaction_beside_the_lock_is_repaired() {
     let late_commit = "begin, lock, read, 1s, write, unlock, 50ms, commit";
     let early_snapshot = "begin, read a, lock, read b, 1s, write b, commit, unlock";
@@ -171,7 +171,7 @@ fn a_transaction_beside_the_lock_is_repaired() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_file_limits_the_edits() {
     let waste = "resource.kind=job ; resource.duplicate=wastes-work";
     assert_answers([
@@ -197,7 +197,7 @@ fn the_file_limits_the_edits() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_fixed_file_keeps_its_comments_and_has_no_hardening() {
     let first = review(&file("read-before-lock").replace("[lock]", "# Ours\n[lock]"));
     assert_eq!(first.edits(), ["read-inside"]);
@@ -231,7 +231,7 @@ fn a_fault_stays_at_its_step_when_the_steps_change_places() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_misused_lock_is_repaired_and_not_removed() {
     let fixed_store = "ruled_out=['guard','lock']";
     let reader = "guard=version ; lock.kind=setnx-del ; A.steps=['lock','read','1s','unlock']";
@@ -251,7 +251,7 @@ fn a_misused_lock_is_repaired_and_not_removed() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn safe_is_not_said_of_designs_that_other_runs_have_refuted() {
     for name in ["reader-with-opposite-order", "unequal-stocks", "rival-skips-half-done-job"] {
         let (design, passes) = best_under(&Scenario::parse(name, &file(name)).unwrap(), &[FailureMode::CrashHolding]);
@@ -260,7 +260,7 @@ fn safe_is_not_said_of_designs_that_other_runs_have_refuted() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn mistakes_that_no_edit_repairs_are_named() {
     let unlocked = "B.steps=['read','1s','write']";
     for (scenario, expected) in [
@@ -274,7 +274,7 @@ fn mistakes_that_no_edit_repairs_are_named() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_printed_retry_is_the_simulated_one() {
     let text = file("retry-in-transaction");
     let restarts = text.replace("steps ", "on_write_rejected = 'restart'\nsteps ");

@@ -60,7 +60,7 @@ const MISLEADING_NAMES: [(&str, &str); 9] = [
 ];
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn renaming_changes_no_diagnosis() {
     let runner = &mut TestRunner::deterministic();
     let mut harmed = 0;
@@ -78,7 +78,7 @@ fn renaming_changes_no_diagnosis() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_pass_survives_two_users_who_share_any_one_cell() {
     let runner = &mut TestRunner::deterministic();
     let (mut passes, mut cured) = (0, 0);

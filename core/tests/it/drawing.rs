@@ -73,7 +73,7 @@ fn assert_labels_are_clear(drawing: &str, width: u32, context: &str) {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn labels_touch_no_other_label_or_arrow_in_any_scenario() {
     for built_in in library::all() {
         let (_, scene) = run(built_in.name);
@@ -170,7 +170,7 @@ fn commands_at_one_instant_share_a_label_in_their_order() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_run_unfolds_without_moving_a_label() {
     for name in ["expiry/gc-pause", "failover/before-replication", "tour/redlock", "crash/holder-crash"] {
         let (_, scene) = run(name);
@@ -205,7 +205,7 @@ fn time_is_to_scale_unless_the_drawing_says_otherwise() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_state_agrees_with_every_report_of_a_lease_overrun() {
     for built_in in library::all() {
         let (history, scene) = run(built_in.name);

@@ -79,7 +79,7 @@ fn a_listed_case_in_a_scenario_gets_what_to_write() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_review_of_a_lock_takes_a_listed_fault_or_names_another_command() {
     for entry in Topic::Faults.entries() {
         let request =

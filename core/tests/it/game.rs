@@ -187,7 +187,7 @@ fn the_next_line_follows_retries_waits_and_crashes() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_search_breaks_the_unbreakable_level_only_without_its_guard() {
     let answer = |scenario: &Scenario, level: &Level| {
         let budget = simulator::parse_budget("pause=2,crash=1").unwrap();
@@ -267,8 +267,10 @@ fn check_repairs(won: &Play) {
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(crate::support::random_inputs(256) as u32))]
+
     #[test]
-    #[ignore = "slow; run by cargo xtask test --all"]
+    #[ignore = "slow; run by cargo xtask test slow"]
     fn random_plays_obey_the_learner_and_are_ordinary_scenarios(level: Index, picks: [(bool, Index); 24]) {
         let level = level.get(&LEVELS);
         let mut play = Play::new(level);

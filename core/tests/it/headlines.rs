@@ -372,7 +372,7 @@ fn a_simulated_fix_replaces_the_repair_of_the_same_defect() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_built_in_scenario_has_its_headline() {
     let lines = library::all().iter().map(|built_in| {
         let source = ScenarioSource::built_in(built_in.name).unwrap();

@@ -71,7 +71,7 @@ fn every_key_has_a_line() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_setting_is_rejected_or_changes_the_run_or_else_is_reported() {
     let mut wrong = Vec::new();
     for Line { settings, skipped, rejecting } in lines() {

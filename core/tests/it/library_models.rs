@@ -209,7 +209,7 @@ fn models() -> DocumentMut {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn models_differ_from_their_libraries_only_as_documented() {
     let models = models();
     let libraries: Vec<Library> = models.iter().map(Library::load).collect();
@@ -227,7 +227,7 @@ fn models_differ_from_their_libraries_only_as_documented() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn models_have_the_defects_of_their_libraries() {
     let models = models();
     let mismatches = models.iter().map(Library::load).filter_map(|library| {

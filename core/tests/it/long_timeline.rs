@@ -9,7 +9,7 @@ use locklab_core::{scenario, simulator};
 use crate::support;
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn long_timeline_keeps_its_start_end_faults_and_violations() {
     let text = r#"title = "a pause in the middle of many runs"
         lock.kind = "token-lua"

@@ -102,7 +102,7 @@ fn with_default_settings(mut scenario: Scenario) -> Scenario {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn no_scenario_contradicts_the_matrix() {
     let (mut matrix, mut checked, mut contradictions) = (Matrix::default(), 0, Vec::new());
     for entry in library::all() {
@@ -153,7 +153,7 @@ fn workload(mechanism: Mechanism, work: &str) -> Scenario {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn no_search_contradicts_the_matrix() {
     const MAX_STATES: usize = 5_000;
     let (mut matrix, mut checked, mut contradictions) = (Matrix::default(), 0, Vec::new());

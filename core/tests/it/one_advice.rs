@@ -27,7 +27,7 @@ fn review(name: &str, settings: &[&str]) -> DesignReport {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn run_and_review_agree_on_the_main_scenarios_and_the_starters() {
     let is_starter = |name| Starter::all().any(|starter| starter.harmful.name == name);
     let (mut table, mut differences) = (format!("{:42}{:32}review\n", "scenario", "run"), Vec::new());
@@ -57,7 +57,7 @@ fn run_and_review_agree_on_the_main_scenarios_and_the_starters() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_pasted_definition_gets_the_fix_of_its_built_in_lock() {
     let (mut compared, mut differences) = (0, Vec::new());
     for built_in in library::all() {
@@ -82,7 +82,7 @@ fn a_pasted_definition_gets_the_fix_of_its_built_in_lock() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_fix_for_a_cell_of_a_comparison_leaves_no_damage_under_its_fault() {
     let mut unsafe_cells = Vec::new();
     for lock in ["v2", "v3", "v4", "v5", "redlock", "etcd+none"] {
@@ -108,7 +108,7 @@ fn the_fix_for_a_cell_of_a_comparison_leaves_no_damage_under_its_fault() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_first_line_says_what_its_verdict_rests_on() {
     let mut answers = String::new();
     for (name, settings) in [
@@ -194,7 +194,7 @@ fn a_job_that_no_step_uses_is_an_error_and_not_a_pass() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn stated_pauses_add_up() {
     let text = "title = 'T'\nlock = { kind = 'token-lua', ttl = '10s' }
         client = [{ name = 'A', steps = ['lock', 'read', '8s', 'write', 'unlock'] }]

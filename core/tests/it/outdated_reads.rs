@@ -129,7 +129,7 @@ fn a_review_finds_the_timing_and_does_not_say_safe() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_review_says_where_an_outdated_read_was_seen() {
     let (locked_reader, locked_writer) = ("lock, read price, 1s, call, unlock", "lock, atomic price, unlock");
     let mut answers = String::new();
@@ -274,7 +274,7 @@ fn is_outdated(history: &History, action_at: usize, has_snapshots: bool) -> Opti
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_design_passes_only_if_no_timing_has_an_outdated_read() {
     let runner = &mut TestRunner::deterministic();
     let (mut passed, mut refuted) = (0, 0);

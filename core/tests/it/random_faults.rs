@@ -15,6 +15,8 @@ use proptest::test_runner::TestRunner;
 
 use crate::support;
 
+use crate::support::random_inputs;
+
 /// The attacks on each cell, at each work time.
 const ATTACKS: usize = 40;
 
@@ -140,7 +142,7 @@ fn contradictions(
     runner: &mut TestRunner,
 ) -> (Vec<String>, usize) {
     let (mut damaging, mut hindering, mut harmful) = (None, None, 0);
-    for _ in 0..ATTACKS {
+    for _ in 0..random_inputs(ATTACKS) {
         let text = scenario_text(mechanism, modes[0], work, attacks(work).new_tree(runner).unwrap().current());
         let run = simulator::run(&support::scenario("attack", &text), mechanism.lock, Choices::defaults());
         let history = run.expect("the lock suits its servers").history;
@@ -178,23 +180,23 @@ fn assert_no_contradiction(work: u64) {
         }
     }
     assert!(found.is_empty(), "{}", found.join("\n"));
-    assert!(harmful > 300, "only {harmful} attacks did harm, so they are too weak to test anything");
+    assert!(harmful > random_inputs(300), "only {harmful} attacks did harm, so they are too weak to test anything");
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn no_random_fault_contradicts_a_cell_with_short_work() {
     assert_no_contradiction(400_000);
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn no_random_fault_contradicts_a_cell_with_the_default_work() {
     assert_no_contradiction(TTL / 2);
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn no_random_fault_contradicts_a_cell_with_work_that_nearly_fills_the_lease() {
     assert_no_contradiction(2_600_000);
 }

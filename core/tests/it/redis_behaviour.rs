@@ -257,7 +257,7 @@ fn a_script_that_exceeds_its_budget_is_stopped_at_the_same_instruction() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn work_on_large_values_counts_towards_the_budget() {
     let values = "local s, u, t = ('1'):rep(500000), ('1'):rep(500000), {} for i = 1, 500 do t[i] = s end";
     let eval = |work: &str| {

@@ -235,7 +235,7 @@ fn master_with_too_few_replicas_rejects_writes() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn infinite_script_returns_the_script_kill_error() {
     let recorded = recorded_replies("BUSY");
     let mut redis = server("BUSY");

@@ -234,7 +234,7 @@ fn the_cause_names_a_missing_lock_and_mismatched_keys() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_fix_of_every_built_in_scenario_works() {
     let fixes = library::all().iter().map(|it| format!("{}: {}\n", it.name, edits(it.text)));
     expect_file!["run_fix.golden"].assert_eq(&String::from_iter(fixes.filter(|line| !line.ends_with("no harm\n"))));

@@ -151,7 +151,7 @@ fn table_figure(lock: &str, failure_mode: FailureMode, ttl: Span, work: Span) ->
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_figures_of_the_table_hold_against_an_eager_rival() {
     for (turn, lock) in UNRENEWED.into_iter().chain(RENEWED).enumerate() {
         let clock = match lock {
@@ -189,7 +189,7 @@ fn the_table_has_no_figure_where_the_lease_is_not_the_limit() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_margins_of_a_review_hold_against_an_eager_rival() {
     for (lock, (ttl, work)) in UNRENEWED.into_iter().chain(RENEWED).zip(timings().take(3).cycle()) {
         let retry = Span(ttl.0 / 10);
@@ -210,7 +210,7 @@ fn the_margins_of_a_review_hold_against_an_eager_rival() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn margins_allow_for_latency() {
     for lock in UNRENEWED.into_iter().chain(RENEWED) {
         let work = Span::from_secs(if RENEWED.contains(&lock) { 35 } else { 12 });

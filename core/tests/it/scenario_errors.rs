@@ -187,7 +187,7 @@ fn at_most_fifty_errors_are_reported() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn diagnostics_are_bounded_for_maximum_size_input() {
     for line in ["[[client]]\n", "[[fault]]\n", "[[client]]\nname='A'\ncount=64\nwork='1s'\n", "k={}\n", "\"\n"] {
         let mut text = String::new();

@@ -20,7 +20,7 @@ fn scenarios_dir() -> PathBuf {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn long_runs_stop_at_the_event_limit() {
     let mut scenario = scenarios().find(|scenario| &*scenario.name == "basics/uncontended").expect("built-in scenario");
     for client in &mut scenario.clients {

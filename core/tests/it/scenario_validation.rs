@@ -30,9 +30,9 @@ fn a_value_is_valid_exactly_if_its_file_is() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn many_values_are_valid_exactly_if_their_files_are() {
-    compare_with_the_parser(30_000);
+    compare_with_the_parser(crate::support::random_inputs(30_000));
 }
 
 fn compare_with_the_parser(cases: usize) {

@@ -5,7 +5,7 @@ use locklab_core::history::EventKind;
 use locklab_core::servers::redis::Scripting;
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_repetitions_of_a_run_do_not_interpret_its_scripts_again() {
     let before = Scripting::memo_misses();
     let source = ScenarioSource::new("test", include_str!("data/crashed-fair-waiter.toml"));

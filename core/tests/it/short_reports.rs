@@ -50,7 +50,7 @@ fn a_narrow_report_keeps_the_pause_and_the_resume() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_narrow_report_keeps_its_causes_triggers_and_key_point() {
     for scenario in library::all() {
         assert_keeps_answer(scenario.name, &[]);

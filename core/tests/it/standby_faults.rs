@@ -111,7 +111,7 @@ const TRIGGERS: [&str; 10] = [
 ];
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn random_faults_on_any_worker_get_a_fix_and_a_review() {
     const COUNT: usize = 24;
     let runner = &mut TestRunner::deterministic();

@@ -11,7 +11,7 @@ use locklab_core::time::Span;
 use crate::support;
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_lane_of_a_search_tries_the_stated_slowdown() {
     let source = ScenarioSource::new("lanes", include_str!("data/literal/lanes-forget-slowdown.toml"));
     let request = ExploreRequest {

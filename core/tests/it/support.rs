@@ -15,3 +15,8 @@ pub fn run(scenario: &Scenario, lock: &str) -> Run {
     simulator::run(scenario, lock, Choices::defaults())
         .unwrap_or_else(|refused| panic!("{} with {}: {}", scenario.name, lock.name, refused.reason.english()))
 }
+
+/// Returns how many inputs a random test tries: `full` under `cargo xtask test --all`, and otherwise a quarter of it.
+pub fn random_inputs(full: usize) -> usize {
+    if std::env::var_os("LOCKLAB_TEST_ALL").is_some() { full } else { full.div_ceil(4) }
+}

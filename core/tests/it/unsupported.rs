@@ -113,7 +113,7 @@ fn script_cannot_hide_an_unsupported_feature() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_server_reports_an_unknown_injected_command() {
     for lock in locks::all_specs() {
         let scenario = scenario(&lock.name, r#"{ command = "FROBNICATE lock", at = "1ms" }"#);

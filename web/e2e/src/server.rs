@@ -24,7 +24,7 @@ impl PageServer {
         command.args(["serve", "--port", "0"]);
         let url = |line: &str| Some(line[line.find("http://")?..].split_whitespace().next()?.to_owned());
         let (process, url) = Process::start(command, url)
-            .context("failed to start `locklab serve`; `cargo xtask test --all` builds it")?;
+            .context("failed to start `locklab serve`; `cargo xtask test browser` builds it")?;
         Ok(PageServer { url, _process: process })
     }
 

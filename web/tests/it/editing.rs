@@ -56,7 +56,7 @@ fn typed_values_are_applied_or_rejected() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn clocks_lag_and_node_count_are_adjustable() {
     let keys_of = |scenario| -> Vec<String> {
         with_default_lock(scenario).loaded.parameters().into_iter().map(|parameter| parameter.key).collect()
@@ -73,7 +73,7 @@ fn with_default_lock(scenario: &'static str) -> State {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_slider_stays_in_its_valid_range() {
     for scenario in library::all() {
         let source = RunSource::built_in(scenario.name).expect("built-in scenario");

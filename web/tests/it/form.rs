@@ -204,7 +204,7 @@ fn the_form_keeps_what_it_does_not_understand() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn an_applied_fix_needs_no_further_change() {
     let applied = reviewed(open()).apply(Action::Design(DesignAction::Apply));
     assert!(!render(applied.clone()).contains("Fix: "), "the report of the older text is gone");

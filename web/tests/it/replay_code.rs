@@ -23,7 +23,7 @@ fn a_replay_code_reopens_its_run() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_built_in_spec_round_trips() {
     for scenario in library::all() {
         let source = RunSource::built_in(scenario.name).expect("built-in scenario");

@@ -24,7 +24,7 @@ fn finish(state: State) -> State {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn findings_of_computed_and_imported_reports_open_as_timelines() {
     let state = review(ReviewAction::EditDefinition(NO_TTL.into()));
     let JobStatus::Done(report) = &state.review.status else { panic!("{:?}", state.review.status) };
@@ -63,7 +63,7 @@ fn invalid_input_is_reported() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_fix_is_applied_and_the_link_restores_the_review() {
     let state = review(ReviewAction::SelectLock("get-then-del".into()));
     assert!(render(state.clone()).contains("has-error"));
@@ -83,7 +83,7 @@ fn a_fix_is_applied_and_the_link_restores_the_review() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn an_edit_keeps_the_report_and_the_marks_of_unchanged_lines() {
     let state = review(ReviewAction::EditDefinition(NO_TTL.into()));
     let marks = |state: &State| render(state.clone()).matches("has-error").count();

@@ -19,7 +19,7 @@ fn every_lock_can_be_selected() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_editors_text_gives_the_run_that_is_shown() {
     let start = State::new(Language::English);
     for (scenario, lock) in library::all().iter().zip(["redlock", "fenced", "redisson", "etcd", "none"].iter().cycle())

@@ -10,7 +10,7 @@ const A: ClientId = ClientId(0);
 const B: ClientId = ClientId(1);
 
 #[test]
-#[ignore = "needs etcd; run by cargo xtask test --all"]
+#[ignore = "needs etcd; run by cargo xtask test live"]
 fn model_matches_etcd() {
     let dir = tempfile::tempdir().unwrap();
     let mut real = LiveEtcd::start(dir.path()).expect("etcd is installed: apt-get install etcd-server");
@@ -58,7 +58,7 @@ fn model_matches_etcd() {
 }
 
 #[test]
-#[ignore = "needs etcd; run by cargo xtask test --all"]
+#[ignore = "needs etcd; run by cargo xtask test live"]
 fn deletion_notifies_only_connected_watchers() {
     let dir = tempfile::tempdir().unwrap();
     let mut real = LiveEtcd::start(dir.path()).expect("etcd is installed: apt-get install etcd-server");

@@ -412,7 +412,7 @@ mod tests {
     }
 
     #[test]
-    #[ignore = "needs Redis; run by cargo xtask test --all"]
+    #[ignore = "needs Redis; run by cargo xtask test live"]
     fn expiry_time_is_independent_of_latency() {
         let mut harness = Harness::start();
         harness.call(&["SET", "lock", "A-1", "PX", "5000"]);
@@ -425,7 +425,7 @@ mod tests {
     }
 
     #[test]
-    #[ignore = "needs Redis; run by cargo xtask test --all"]
+    #[ignore = "needs Redis; run by cargo xtask test live"]
     fn expiry_after_a_command_is_not_a_deletion() {
         let mut harness = Harness::start();
         harness.call(&["SET", "lock", "A-1", "PX", "200"]);
@@ -436,7 +436,7 @@ mod tests {
     }
 
     #[test]
-    #[ignore = "needs Redis; run by cargo xtask test --all"]
+    #[ignore = "needs Redis; run by cargo xtask test live"]
     fn deletion_just_before_expiry_is_a_deletion() {
         let mut harness = Harness::start();
         harness.call(&["SET", "lock", "A-1", "PX", "200"]);
@@ -449,7 +449,7 @@ mod tests {
     }
 
     #[test]
-    #[ignore = "needs Redis; run by cargo xtask test --all"]
+    #[ignore = "needs Redis; run by cargo xtask test live"]
     fn deletion_and_expiry_in_one_snapshot_are_distinguished() {
         let mut harness = Harness::start();
         harness.call(&["SET", "expiring", "A-1", "PX", "200"]);
@@ -461,7 +461,7 @@ mod tests {
     }
 
     #[test]
-    #[ignore = "needs Redis; run by cargo xtask test --all"]
+    #[ignore = "needs Redis; run by cargo xtask test live"]
     fn expired_key_set_to_the_same_value_is_new() {
         let mut harness = Harness::start();
         harness.call(&["SET", "lock", "locked", "PX", "200"]);

@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    #[ignore = "needs Redis; run by cargo xtask test --all"]
+    #[ignore = "needs Redis; run by cargo xtask test live"]
     fn failover_with_replication_lag_always_loses_the_lock() {
         for _ in 0..5 {
             assert_eq!(acquire_after_failover(), Reply::ok());

@@ -279,7 +279,7 @@ mod tests {
     use super::*;
 
     #[test]
-    #[ignore = "needs Redis; run by cargo xtask test --all"]
+    #[ignore = "needs Redis; run by cargo xtask test live"]
     fn data_survives_a_crash_only_with_aof() {
         let dir = tempfile::tempdir().unwrap();
         let program = RedisProgram::find().expect("redis-server is installed: apt-get install redis-server");

@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    #[ignore = "waits in real time; run by cargo xtask test --all"]
+    #[ignore = "waits in real time; run by cargo xtask test live"]
     fn slow_peer_cannot_extend_the_timeout() {
         for pause in [Duration::from_millis(20), Duration::from_micros(100)] {
             let port = fake_server(move |stream| {

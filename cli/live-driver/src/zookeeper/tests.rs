@@ -21,7 +21,7 @@ fn normalize(outcome: &CommandOutcome) -> String {
 }
 
 #[test]
-#[ignore = "needs ZooKeeper; run by cargo xtask test --all"]
+#[ignore = "needs ZooKeeper; run by cargo xtask test live"]
 fn model_matches_zookeeper() {
     let dir = tempfile::tempdir().unwrap();
     let mut real = LiveZooKeeper::start(dir.path()).expect("ZooKeeper is installed: apt-get install zookeeper");

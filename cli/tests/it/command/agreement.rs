@@ -12,7 +12,7 @@ fn a_search_that_misses_what_the_run_finds_says_so() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_search_and_the_fixed_table_name_their_failover_times() {
     let search = on_input("explore", "design-review", &["--faults", "failover=1", "--scripted-starts"]).stdout;
     assert!(search.contains("promoted only after `down_after`, 30 s") && !search.contains(", but the"), "{search}");
@@ -21,14 +21,14 @@ fn a_search_and_the_fixed_table_name_their_failover_times() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_harmless_stale_write_is_explained() {
     let report = on_input("explore", "design-review", &["--scripted-starts"]).stdout;
     assert!(report.contains("A stale write gets through, but corrupts the data in no run"), "{report}");
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_guard_that_the_lock_includes_is_named_in_every_format() {
     let run = |options: &[&str]| on_input("run", "hidden-guard", options).stdout;
     let both = run(&["--lock", "token-lua,fenced"]);

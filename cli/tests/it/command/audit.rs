@@ -64,7 +64,7 @@ fn input_without_a_lock_is_an_error() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_report_shows_every_finding_of_many_families_and_ends_with_what_happened() {
     let names = ["order", "stock", "invoice", "payment", "report", "export", "import", "mail", "refund", "coupon"];
     let mut log = String::new();

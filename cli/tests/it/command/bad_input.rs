@@ -149,7 +149,7 @@ fn a_broken_script_stops_every_command_with_its_line() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn nonterminating_script_is_rejected() {
     assert_rejected(
         &run_script("while true do end"),
@@ -160,7 +160,7 @@ fn nonterminating_script_is_rejected() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_cost_of_a_run_is_limited_even_if_each_script_is_within_its_limits() {
     for script in ["for i = 1, 1e6 do end return 0", "redis.call('rpush', 'log', ('x'):rep(9999)) return 0"] {
         let result = run_script(script);
@@ -324,7 +324,7 @@ fn unwritable_stdout_is_reported() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn control_characters_in_input_are_escaped() {
     let hostile = "a\u{1b}[31mb\r\u{202e}c";
     for args in [

@@ -116,7 +116,7 @@ fn explain_accepts_what_reports_print() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn explain_describes_every_listed_entry() {
     let without_spaces = |text: &str| String::from_iter(text.split_whitespace());
     let lists: Value = serde_json::from_str(&locklab(&["list", "--format", "json"]).stdout).unwrap();

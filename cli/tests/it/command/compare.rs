@@ -12,7 +12,7 @@ fn compare(format: &str) -> String {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn small_comparisons_include_details_and_replay_codes() {
     let text = compare("text");
     for expected in [
@@ -61,7 +61,7 @@ fn all_formats_agree() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_default_table_summarizes_the_classic_locks() {
     let text = locklab(&["compare"]).stdout;
     assert!(text.lines().all(|line| line.len() <= 100) && text.lines().count() <= 56, "{text}");
@@ -69,7 +69,7 @@ fn the_default_table_summarizes_the_classic_locks() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn details_show_the_threshold_of_each_unsafe_cell() {
     let args = ["compare", "--lock", "token-lua,set-nx-ex,fenced+fencing", "--faults", "pause,long-work", "-v"];
     let text = locklab(&args).stdout;
@@ -114,7 +114,7 @@ fn unknown_names_get_suggestions() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_design_review_gives_one_decision_in_every_format() {
     let command = ["review", "expiry/gc-pause", "--set", "ruled_out=[]", "--faults", "pause"];
     let review = |extra_args: &[&str]| {
@@ -142,7 +142,7 @@ fn options_of_the_other_kind_of_comparison_are_rejected() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_users_ttl_and_work_time_decide_a_cell() {
     let cell = |ttl| locklab(&["compare", "--lock", "v5", "--faults", "partition", "--work", "20s", "--ttl", ttl]);
     assert!(cell("1m").stdout.contains("ok in all"));
@@ -152,7 +152,7 @@ fn the_users_ttl_and_work_time_decide_a_cell() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn work_as_long_as_the_lease_is_unsafe() {
     for lock in ["v4", "redlock"] {
         let output = locklab(&["compare", "--lock", lock, "--faults", "crash-holding", "--work", "3s", "--ttl", "3s"]);

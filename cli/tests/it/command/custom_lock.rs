@@ -82,7 +82,7 @@ fn errors_point_into_the_lock_file() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_command_accepts_multiple_lock_files() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("theirs.lock");
@@ -155,7 +155,7 @@ fn overrides_are_validated_against_the_selected_lock() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn lock_that_is_never_acquired_does_not_pass() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("never.lock");
@@ -170,7 +170,7 @@ fn lock_that_is_never_acquired_does_not_pass() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_command_rejects_a_nonterminating_script() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("endless.lock");

@@ -111,7 +111,7 @@ fn a_history_passes_only_if_it_is_complete_and_clean() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_replay_follows_the_rule_for_runs() {
     for (lock, headline, code) in [("token-lua", "Data corrupted", 0), ("redis-py", "Data corrupted", 1)] {
         let replay_code = super::replay_code(&locklab(&["run", GC_PAUSE, "--lock", lock]));

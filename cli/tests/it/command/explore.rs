@@ -32,7 +32,7 @@ fn counterexample_is_reproduced_by_its_replay_code_and_its_faults() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn success_exits_with_zero_and_lists_the_bounds() {
     let output = explore(&["--lock", "fenced", "--property", "no-stale-write", "--property", "no-lost-update"]);
     assert_eq!(output.code, Some(0), "{}{}", output.stdout, output.stderr);
@@ -56,7 +56,7 @@ fn time_and_memory_limits_give_unknown() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn json_output_includes_the_counterexample() {
     let output = explore(&["--lock", "token-lua", "--format", "json"]);
     let document: serde_json::Value = serde_json::from_str(&output.stdout).expect("valid JSON");
@@ -93,7 +93,7 @@ fn duplicate_properties_are_merged_and_duplicate_faults_rejected() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn compares_the_violations_of_several_locks() {
     let heading = "\nViolations by lock\n";
     let output = explore(&["--lock", "get-then-del", "--lock", "token-lua", "-v"]);
@@ -162,7 +162,7 @@ events = ["B.released"]
 "#;
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn searches_a_custom_lock_definition() {
     let search = |text: &str| {
         let args = ["explore", "-", "--faults", "pause=1", "--property", "no-foreign-release"];

@@ -58,7 +58,7 @@ fn every_verb_takes_a_lock() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn review_takes_a_design() {
     let folder = Folder::new();
     folder.copy("docs/examples/orders.toml", "orders.toml");

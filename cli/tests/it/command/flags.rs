@@ -9,7 +9,7 @@ fn run(line: &str) -> CommandOutput {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_listed_fault_is_accepted_or_leads_to_a_command_that_accepts_it() {
     let scenario = "failover/before-replication";
     for entry in Topic::Faults.entries() {

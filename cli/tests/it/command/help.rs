@@ -81,7 +81,7 @@ fn with_value(context: &str, flag: Option<&str>, value: &str) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_value_that_a_help_text_offers_is_accepted() {
     let mut rejected = Vec::new();
     let mut tried = Vec::new();

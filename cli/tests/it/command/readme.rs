@@ -82,7 +82,7 @@ fn stdout_of(args: &str) -> String {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn generated_blocks_are_current() {
     // Several pages quote the same command.
     let mut outputs = BTreeMap::new();
@@ -99,7 +99,7 @@ fn generated_blocks_are_current() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn each_symptom_leads_to_a_file_that_shows_it() {
     let read = |path: &str| fs::read_to_string(workspace().join(path)).unwrap();
     for (page, language) in [("docs/README.md", "en"), ("docs/zh/README.md", "zh")] {

@@ -255,7 +255,7 @@ fn metrics_and_their_definitions_require_verbose() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn without_expectations_only_harm_fails_the_run() {
     let text = fs::read_to_string(workspace().join(GC_PAUSE)).unwrap();
     let (scenario, _) = text.split_once("\n[expect").unwrap();
@@ -288,7 +288,7 @@ fn end_of_a_drift_is_explained_as_a_recovery() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_command_names_the_settings_and_options_without_effect() {
     let lock = "expiry/gc-pause --lock setnx --set ttl=1s --set retry=4s";
     let unused = "lock.ttl (not used by this lock)";

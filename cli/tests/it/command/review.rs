@@ -23,7 +23,7 @@ fn ids(report: &ReviewReport, class: FindingClass) -> Vec<&str> {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn sound_locks_pass_unless_warnings_are_denied() {
     for (lock, fencing) in [("v5", Fencing::Needed), ("fenced", Fencing::Unreliable)] {
         let (code, report) = review(&[lock]);
@@ -35,7 +35,7 @@ fn sound_locks_pass_unless_warnings_are_denied() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn fix_writes_a_definition_without_defects_and_keeps_the_original() {
     let dir = tempfile::tempdir().unwrap();
     let [original, fixed] = ["ours", "fixed"].map(|name| format!("{}/{name}.lock", dir.path().display()));
@@ -50,7 +50,7 @@ fn fix_writes_a_definition_without_defects_and_keeps_the_original() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn accepting_one_operation_does_not_hide_another() {
     let text = "acquire:\n SET {key} {token} NX PX {ttl_ms} -> OK: next, nil: retry\n\
         renew every {ttl}/3:\n PEXPIRE {key} {ttl_ms}\nrelease:\n DEL {key}\n";
@@ -69,7 +69,7 @@ fn summary_does_not_credit_a_lock_with_what_is_broken() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn what_a_fault_does_to_any_lock_is_not_a_defect() {
     for (lock, trial) in [
         ("redisson", "release-1/failover"),
@@ -84,7 +84,7 @@ fn what_a_fault_does_to_any_lock_is_not_a_defect() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn waiter_must_not_wait_for_a_silent_node() {
     for (lock, code) in [("redlock", 0), ("redsync", 1)] {
         assert_eq!(review(&[lock, "--ttl", "2s", "--faults", "partition-silent-waiter"]).0, Some(code), "{lock}");
@@ -112,7 +112,7 @@ fn waiter_that_sleeps_through_an_expiry_is_a_defect() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn quorum_lock_must_tolerate_one_failed_node() {
     let is_blocked = |lock| {
         ids(&review(&[lock, "--nodes", "3", "--faults", "crash-server"]).1, FindingClass::Defect)
@@ -122,7 +122,7 @@ fn quorum_lock_must_tolerate_one_failed_node() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn finding_can_be_reproduced_and_accepted() {
     let (_, report) = review(&["get-then-del", "--ttl", "4s", "--faults", "pause"]);
     let finding = &report.findings[0];

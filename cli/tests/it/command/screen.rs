@@ -94,7 +94,7 @@ fn a_short_report_keeps_the_cause_the_fix_and_the_violations_but_does_not_narrat
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_short_timeline_keeps_the_command_behind_each_violation() {
     for (scenario, text) in [
         ("sentinel/split-brain", "B to replica-1: SET lock B-1"),
@@ -108,7 +108,7 @@ fn a_short_timeline_keeps_the_command_behind_each_violation() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_review_gives_the_trigger_of_each_finding_and_the_limits_of_fencing() {
     let report = locklab(&["review", "v2"]).stdout;
     assert_eq!(report.matches("Trigger:").count(), 4, "{report}");
@@ -124,7 +124,7 @@ fn descriptions_fit() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_built_in_scenario_fits_and_suggests_no_review_that_refuses_it() {
     for scenario in library::all() {
         let [report, _] =
@@ -165,7 +165,7 @@ fn one_cause_takes_at_most_eight_lines_before_the_timeline() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_analysis_fits_and_ends_with_its_conclusion() {
     for (command, expected) in [
         (

@@ -93,7 +93,7 @@ fn shard_conflicts_with_format() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn merged_explore_shards_give_the_unsharded_verdicts_and_admit_repeats() {
     let job = TestJob::explore();
     let expected = job.run_unsharded(&["--format", "json", "--threads", "1"]);
@@ -111,7 +111,7 @@ fn merged_explore_shards_give_the_unsharded_verdicts_and_admit_repeats() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn merged_compare_shards_match_the_unsharded_output() {
     let job = TestJob::compare();
     let files = shuffle_and_duplicate(job.shards(3));
@@ -129,7 +129,7 @@ fn merged_compare_shards_match_the_unsharded_output() {
 /// Runs the Slurm script as local processes.
 #[cfg(unix)]
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn killed_shard_is_reported_and_can_be_rerun() {
     for job in [TestJob::explore(), TestJob::compare()] {
         let dir = job.dir.path().join("shards");
@@ -159,7 +159,7 @@ fn killed_shard_is_reported_and_can_be_rerun() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn rejects_mismatched_or_corrupt_files() {
     let compare = TestJob::compare();
     let other = TestJob { arguments: [&compare.arguments[..2], &["token-lua".into()]].concat(), ..TestJob::compare() };
@@ -194,7 +194,7 @@ fn rejects_mismatched_or_corrupt_files() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn rejects_invalid_shard_numbers_and_formats() {
     let assert_rejected = |output: super::CommandOutput, message: &str| {
         assert_eq!(output.code, Some(2), "{}", output.stdout);
@@ -217,7 +217,7 @@ fn rejects_invalid_shard_numbers_and_formats() {
 
 #[cfg(unix)]
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn an_interrupted_comparison_reports_partial_results() {
     let stdout = super::terminal::interrupted_output(&["compare", "--all"]);
     assert!(stdout.contains("of lock and fault were not tested"), "{stdout}");

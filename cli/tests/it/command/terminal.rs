@@ -23,7 +23,7 @@ pub fn interrupted_output(arguments: &[&str]) -> String {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn only_a_terminal_gets_the_provisional_answer_of_a_review() {
     let arguments =
         ["review", "expiry/gc-pause", "--set", "lock.kind=none", "--set", "ruled_out=[]", "--faults", "crash-holding"];

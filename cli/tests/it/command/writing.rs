@@ -19,7 +19,7 @@ fn a_reserved_client_name_comes_with_a_free_one() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn an_explicit_lease_is_blamed_and_can_be_unset() {
     let report = on_input("run", "unset-lease", &["--set", "skip_if_done=true"]).stdout;
     assert!(report.contains("Remove `leaseTime` so that the watchdog renews"), "{report}");
@@ -39,7 +39,7 @@ fn the_watchdog_timeout_leads_to_the_ttl() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_fault_after_two_hours_is_reached() {
     let report = on_input("run", "late-operator-delete", &["-v"]).stdout;
     assert!(!report.contains("never reached") && !report.contains("cut off"), "{report}");
@@ -47,7 +47,7 @@ fn a_fault_after_two_hours_is_reached() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_run_beyond_the_step_limit_names_the_setting_that_helps() {
     let late = ["--set", "fault.2.at=2d"];
     let report = on_input("run", "late-operator-delete", &late).stdout;

@@ -1,6 +1,7 @@
 //! Runs the differential test and the live scenarios against Redis 7, Redis 8 and Valkey.
 //!
-//! With `UPDATE_EXPECT=1`, also rewrites the results in `docs/model.md`.
+//! The scenarios run on the newer two only with `cargo xtask test live --all`. With `UPDATE_EXPECT=1`, that also
+//! rewrites the results in `docs/model.md`.
 
 mod command_table;
 mod commands;
@@ -32,11 +33,17 @@ fn name(binary: &Path) -> String {
     text.split(' ').take(2).collect::<Vec<_>>().join(" ")
 }
 
-/// Tests one server and returns its row of the results table.
+/// Compares a server's replies with the model's, and returns the number of commands.
+fn test_commands(binary: &Path) -> usize {
+    let version = Version::parse(&name(binary)).expect("a supported version");
+    differential::compare(&TestRedis::with_binary(Some(binary)), version)
+}
+
+/// Tests one server's commands and scenarios, and returns its row of the results table.
 fn test_server(binary: PathBuf) -> String {
     let name = name(&binary);
     let version = Version::parse(&name).expect("a supported version");
-    let commands = differential::compare(&TestRedis::with_binary(Some(&binary)), version);
+    let commands = test_commands(&binary);
     let unsupported = unsupported_locks(version);
     let compared = exact::compare_all(binary.to_str().unwrap(), unsupported);
     let unsupported: Vec<String> = unsupported.iter().map(|lock| format!("`{lock}`")).collect();
@@ -54,6 +61,13 @@ fn unsupported_locks(version: Version) -> &'static [&'static str] {
 
 #[test]
 fn every_server_matches_the_model() {
+    if env::var_os("LOCKLAB_TEST_ALL").is_none() {
+        let [system, redis, valkey] = binaries();
+        test_commands(&redis);
+        test_commands(&valkey);
+        test_server(system);
+        return;
+    }
     let threads = binaries().map(|binary| thread::spawn(|| test_server(binary)));
     let rows = threads.map(|thread| thread.join()).map(|row| row.expect("the server matches the model")).concat();
     if env::var_os("UPDATE_EXPECT").is_some() {

@@ -58,7 +58,7 @@ fn replay(witness: &Witness, keep: impl Fn(&str) -> bool) -> locklab_history::Hi
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn explanations_name_the_injected_fault() {
     let mut failures = String::new();
     let mut checked = 0;

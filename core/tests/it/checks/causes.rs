@@ -37,7 +37,7 @@ fn assert_cause(run: &CheckedRun, kind: CauseKind, phrases: &[&str]) {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_leak_that_outlasts_the_run_is_open() {
     let run = field(FORGOTTEN_UNLOCK);
     assert_cause(&run, CauseKind::NoUnlock, &["without unlocking"]);
@@ -125,7 +125,7 @@ fn a_release_in_flight_is_not_an_orphan() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn public_reports_get_their_root_cause_first() {
     let cases = [
         (include_str!("../../field/bare-majority-is-partitioned.toml"), CauseKind::CutOff, "node-3"),
@@ -164,7 +164,7 @@ fn every_kind_is_documented() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn locks_from_outside_get_their_own_cause_and_fix() {
     for (text, kind, phrase) in [
         (include_str!("../../field/getset-wins-but-retries.toml"), CauseKind::OwnKey, "reads its replies"),

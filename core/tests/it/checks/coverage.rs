@@ -39,7 +39,7 @@ fn a_run_lists_what_it_did_and_did_not_reach() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_search_reaches_the_union_of_its_runs() {
     let search = |faults: &str| {
         let faults = Some(locklab_core::simulator::parse_budget(faults).unwrap());

@@ -76,7 +76,7 @@ fn assert_found(locks: &[&str], kind: CauseKind, edits: &[(&str, &str)]) {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_originals_have_no_defect() {
     for name in SOUND {
         assert_eq!(defects(name, &locks::find(name).expect("a built-in lock").source).next(), None, "{name}");

@@ -14,7 +14,7 @@ fn wording(text: &str, trial: &str) -> String {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_lock_whose_timeout_fired_is_not_told_to_set_one() {
     expect![[r#"
         silent-node-blocks-quorum:acquire: The lock was free, but A's acquire failed at 0.05s.
@@ -95,7 +95,7 @@ fn an_acquire_that_stored_nothing_has_nothing_to_roll_back() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn an_entry_that_a_failover_brought_back_need_not_be_renewed() {
     let lock = include_str!("../data/locks/renewed-semaphore.lock");
     expect![""].assert_eq(&wording(lock, "release-1/failover/again"));
@@ -116,7 +116,7 @@ fn a_release_need_not_remove_a_cooldown() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_ttl_that_was_not_set_again_is_not_taken_for_a_wrong_unit() {
     let lock = include_str!("../data/locks/only-the-first-reader-sets-a-ttl.lock");
     expect![[r#"
@@ -127,7 +127,7 @@ fn a_ttl_that_was_not_set_again_is_not_taken_for_a_wrong_unit() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_counter_on_each_node_is_not_told_to_count() {
     let lock = include_str!("../../corpus/lockguard-fence.lock");
     expect![[r#"

@@ -39,13 +39,13 @@ fn assert_findings(first: usize) {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn even_locks_have_their_listed_findings() {
     assert_findings(0);
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn odd_locks_have_their_listed_findings() {
     assert_findings(1);
 }

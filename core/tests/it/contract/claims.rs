@@ -34,7 +34,7 @@ fn finding<'a>(report: &'a ReviewReport, key: &str) -> &'a Finding {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_sound_renewal_is_not_blamed_for_the_lease_of_an_earlier_token() {
     let lock = include_str!("../data/locks/fail-open-with-renewal.lock");
     let report = trials(lock, &["acquire-1/reset-request", "release-1/failover/again"]);
@@ -47,7 +47,7 @@ fn a_sound_renewal_is_not_blamed_for_the_lease_of_an_earlier_token() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_finding_that_only_follows_a_defect_is_to_be_checked_again() {
     let report = review(&request(include_str!("../../corpus/count-renewed-for-ever.lock")), ReviewExtent::Coverage);
     assert_eq!(defects(&report), ["ineffective-release:release"]);
@@ -59,7 +59,7 @@ fn a_finding_that_only_follows_a_defect_is_to_be_checked_again() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_warning_is_to_be_checked_again_only_if_the_edit_for_a_defect_removes_it() {
     let renewed = include_str!("../data/locks/wrong-unit-with-renewal.lock");
     let report = with_edits(renewed);
@@ -72,7 +72,7 @@ fn a_warning_is_to_be_checked_again_only_if_the_edit_for_a_defect_removes_it() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_defect_that_all_long_work_shows_does_not_explain_a_later_one() {
     let request = ReviewRequest::new(ReviewedLock::BuiltIn("python-redis-lock-auto".to_owned()));
     let report = review(&ReviewRequest { only: vec!["renew-1".to_owned()], ..request }, ReviewExtent::Sweep);
@@ -81,7 +81,7 @@ fn a_defect_that_all_long_work_shows_does_not_explain_a_later_one() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_release_that_shortens_its_own_entry_returns_no_permit() {
     let lock = include_str!("../data/locks/release-with-grace-period.lock");
     let report =
@@ -90,7 +90,7 @@ fn a_release_that_shortens_its_own_entry_returns_no_permit() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn blocking_is_decided_by_a_client_that_tries() {
     let repaired = include_str!("../data/locks/waiter-repairs-the-ttl.lock");
     let nobody_tries = trials(repaired, &["acquire-3/crash"]);
@@ -101,7 +101,7 @@ fn blocking_is_decided_by_a_client_that_tries() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_short_lease_is_a_defect_only_if_it_does_harm() {
     let adopted = trials(include_str!("../data/locks/adopted-lease.lock"), &["release-1/delay-request/again"]);
     assert_eq!(finding(&adopted, "wrong-ttl:acquire").class, FindingClass::Warning);

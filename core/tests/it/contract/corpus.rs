@@ -116,13 +116,13 @@ fn check(folder: &str) {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_lock_gets_its_expected_findings() {
     check("corpus");
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn an_edit_changes_only_the_mistake() {
     check("fixes");
 }

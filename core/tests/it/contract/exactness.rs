@@ -15,13 +15,13 @@ fn mismatch(lock: Lock) -> Option<String> {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn one_mistake_gives_its_finding() {
     assert_none(Lock::singles().filter_map(mismatch));
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn two_mistakes_give_both_findings() {
     let with_release = |index: usize| RELEASES[1 + index % 2];
     let acquires = (2..ACQUIRES.len()).map(|index| Lock([ACQUIRES[index], RENEWALS[7], with_release(index)]));
@@ -30,7 +30,7 @@ fn two_mistakes_give_both_findings() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_blind_renewal_does_not_hide_a_blind_release() {
     assert_none(mismatch(Lock([ACQUIRES[0], RENEWALS[2], RELEASES[1]])));
 }
@@ -93,7 +93,7 @@ fn a_timeout_ends_a_transaction_with_its_connection() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_command_in_flight_arrives_before_the_close_of_a_crashed_client() {
     let text = include_str!("../../corpus/watch-lock-crashes-inside-multi.lock");
     let report =
@@ -102,7 +102,7 @@ fn a_command_in_flight_arrives_before_the_close_of_a_crashed_client() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_cause_says_what_the_command_did_and_the_lock_gets_no_margin() {
     for (text, words) in [
         (include_str!("../../corpus/expire-zero.lock"), "`EXPIRE lock 0` deleted the lock at once"),

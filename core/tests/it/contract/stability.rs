@@ -31,7 +31,7 @@ fn spellings(number: usize) -> [Spelling; 2] {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn findings_do_not_depend_on_the_spelling() {
     assert_none(Lock::singles().enumerate().flat_map(|(number, lock)| {
         let findings = move |spelling| {
@@ -75,7 +75,7 @@ fn causes(definition: &str, faults: &[&str]) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn root_causes_do_not_depend_on_the_spelling_or_an_irrelevant_fault() {
     let mut problems = Vec::new();
     for (number, lock) in Lock::singles().enumerate() {

@@ -103,7 +103,7 @@ fn what_makes_no_sense_for_a_cache_is_an_error() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_search_finds_that_a_pause_defeats_the_second_read() {
     for store in ["stored_in=redis", "stored_in=separate"] {
         let settings = [store, "lock.timeout=", "ttl=1500ms"];

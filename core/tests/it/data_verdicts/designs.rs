@@ -46,7 +46,7 @@ const DAMAGE: [(Property, &str); 6] = [
 ];
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_fault_at_each_step_gives_the_known_results_in_every_store() {
     let client = ClientId(0);
     let pauses =
@@ -63,7 +63,7 @@ fn a_fault_at_each_step_gives_the_known_results_in_every_store() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_search_gives_the_known_results() {
     for row in rows() {
         let found = ["none", "pause=1", "crash=1"].map(|faults| {

@@ -38,25 +38,25 @@ const BESIDE_REDIS: Location = Location {
 };
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_separate_resource_agrees_with_the_model() {
     assert_agreement(SEPARATE);
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_resource_in_redis_agrees_with_the_model() {
     assert_agreement(Location { stored_in: "redis", ..SEPARATE });
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_database_beside_redis_agrees_with_the_model() {
     assert_agreement(BESIDE_REDIS);
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_resource_in_the_database_of_the_lock_agrees_with_the_model() {
     assert_agreement(Location { servers: "service = 'database'", lock: "none", ..BESIDE_REDIS });
 }

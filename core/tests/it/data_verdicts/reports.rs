@@ -166,7 +166,7 @@ fn a_search_says_why_a_stale_write_is_harmless() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn missed_runs_are_one_line_and_no_corruption() {
     const CRON: &str = "
         title = 'A cron host dies with a one-day lock'
@@ -188,7 +188,7 @@ fn missed_runs_are_one_line_and_no_corruption() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_cheaper_missed_run_does_not_hide_a_duplicate_from_a_search() {
     let settings = ["wait=0s", "B.starts=0s", "ttl=3s"];
     let job = built_in("jobs/already-done");
@@ -220,7 +220,7 @@ fn skip_if_done_is_an_error_where_it_has_no_effect() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn data_in_a_database_runs_under_every_lock() {
     let settings = ["servers.redis=sentinel", "kind=redisson", "resource.guard=version"];
     let separate = support::scenario("test", &edited(LEDGER, &settings));

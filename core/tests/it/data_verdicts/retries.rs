@@ -79,7 +79,7 @@ fn a_retry_is_clean_in_every_order_of_a_lock_and_a_transaction() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_retry_is_clean_in_many_orders_with_more_locks_and_effects() {
     let others: [&[&str]; 5] =
         [LOCK, &["lock b", "unlock b"], &["read m for-update", "write m"], &["atomic m"], &["call"]];
@@ -93,7 +93,7 @@ fn a_retry_is_clean_in_many_orders_with_more_locks_and_effects() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_retry_is_clean_in_every_order_with_a_lock_that_is_a_transaction() {
     let with_begin = interleavings(&[UPDATE, LOCK, TRANSACTION, &["atomic m"]]);
     for steps in with_begin.into_iter().chain(interleavings(&[UPDATE, LOCK, &["read m", "write m"]])) {

@@ -71,7 +71,7 @@ fn a_lock_that_is_released_is_never_called_unused() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn endless_retries_of_a_try_lock_end_like_a_wait() {
     let text = include_str!("../data/retry-never-ends.toml");
     let [retrying, waiting] = [run(text, &[]), run(text, &["lock.wait=forever"])];

@@ -56,7 +56,7 @@ fn a_record_that_arrives_during_a_redelivery_counts_once() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_search_finds_the_waste_that_a_pause_causes() {
     assert_eq!(explore(JOB, &["skip_if_done=true"], "none").run_verdict, RunVerdict::NoViolations);
     assert_eq!(explore(JOB, &["skip_if_done=true"], "pause=1").run_verdict, RunVerdict::WorkWasted);

@@ -14,6 +14,8 @@ use locklab_core::time::Span;
 use locklab_core::wire::{ClientId, NodeId};
 use locklab_core::{locks, simulator};
 
+use crate::support::random_inputs;
+
 /// Two clients that work for 3 s under a 10 s lease, and give up before another's lease can expire.
 fn two_clients(lock: &str, topology: Topology, starts: [Span; 2]) -> Scenario {
     let mut scenario = Scenario::new("two-clients", locks::find(lock).expect("built-in lock"));
@@ -40,7 +42,7 @@ fn up_to(random: &mut Choices, seconds: u32) -> Span {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_late_arrival_corrupts_data_that_the_scripted_starts_leave_intact() {
     let scenario = two_clients("token-lua", Topology::Single, [Span::ZERO, Span::from_secs(1)]);
     let free = explore(&request(&scenario, "pause=1"));
@@ -81,7 +83,7 @@ fn added_clients_take_part() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn finds_each_textbook_counterexample_from_any_start_times() {
     let replication = Replication::new(FailoverMode::Manual);
     let replicated = Topology::Replicated { lags: vec![Replication::DEFAULT_LAG], replication };
@@ -99,7 +101,7 @@ fn finds_each_textbook_counterexample_from_any_start_times() {
         ("redlock", &nodes, "clock-step=1", Property::MutualExclusion),
         ("redlock", &nodes, "crash-data-loss=1", Property::MutualExclusion),
     ] {
-        for _ in 0..10 {
+        for _ in 0..random_inputs(10) {
             let starts = [(); 2].map(|()| up_to(&mut random, 30));
             let scenario = two_clients(lock, topology.clone(), starts);
             let report = explore(&ExploreRequest { properties: vec![property], ..request(&scenario, faults) });
@@ -122,7 +124,7 @@ fn random_fault(class: &str, random: &mut Choices) -> FaultKind {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn random_runs_never_contradict_a_search() {
     let (mut random, mut violations) = (Choices::seeded(2), 0);
     for name in ["set-nx-ex", "get-then-del", "token-lua", "watchdog", "fenced"] {
@@ -130,7 +132,7 @@ fn random_runs_never_contradict_a_search() {
         for class in ["pause", "crash-restart", "clock-step", "crash-data-loss", "evict", "delay"] {
             let apart = two_clients(name, Topology::Single, [Span::ZERO, Span::from_secs(100)]);
             let found = explore(&request(&apart, class)).properties_with(SearchVerdict::Violated);
-            for _ in 0..200 {
+            for _ in 0..random_inputs(200) {
                 let mut scenario = two_clients(name, Topology::Single, [(); 2].map(|()| up_to(&mut random, 15)));
                 scenario.add_fault(random_fault(class, &mut random), FaultTime::at(up_to(&mut random, 15)));
                 let run = simulator::run(&scenario, lock, Choices::defaults()).expect("compatible lock");
@@ -141,5 +143,5 @@ fn random_runs_never_contradict_a_search() {
             }
         }
     }
-    assert!(violations > 1_000, "{violations}");
+    assert!(violations > random_inputs(1_000), "{violations}");
 }

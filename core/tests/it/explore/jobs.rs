@@ -37,7 +37,7 @@ fn assert_reproducible<J: Job<Report: Debug + PartialEq + Serialize + Deserializ
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn reports_are_independent_of_task_order_and_round_trip_through_json() {
     assert_reproducible(|| {
         ExploreJob::new(&ExploreRequest { faults: parse_budget("pause=1,crash=1").ok(), ..one_pause("token-lua") })
@@ -47,7 +47,7 @@ fn reports_are_independent_of_task_order_and_round_trip_through_json() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn data_is_reported_safe_only_if_every_data_property_was_checked() {
     let search = |lock, properties: &[Property]| {
         complete(ExploreJob::new(&ExploreRequest { properties: properties.to_vec(), ..one_pause(lock) }).unwrap())

@@ -8,7 +8,7 @@ use locklab_core::scenario::{Scenario, library};
 use super::scenario::simulate;
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_history_is_rejected_or_round_trips() {
     super::fuzz(&samples(), DICTIONARY, run);
 }

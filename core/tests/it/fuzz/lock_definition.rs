@@ -5,7 +5,7 @@ use locklab_core::locks;
 use locklab_core::locks::dsl::Definition;
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_definition_is_parsed_or_rejected_with_a_message() {
     super::fuzz(&samples(), DICTIONARY, run);
 }

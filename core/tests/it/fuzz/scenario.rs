@@ -20,13 +20,13 @@ const MAX_STEPS: u64 = 1_000;
 const LOCK_STRIDE: usize = 12;
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_scenario_runs_or_is_rejected_with_a_message() {
     super::fuzz(&samples(), DICTIONARY, run);
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn an_override_applies_or_is_rejected_with_a_message() {
     let samples = ["ttl=5s", "A.work=12s", "fault.1.at=A.acquired + 2s", "network.latency=1ms..5ms"];
     super::fuzz(&samples.map(|sample| sample.as_bytes().to_vec()), DICTIONARY, |input| {
@@ -39,7 +39,7 @@ fn an_override_applies_or_is_rejected_with_a_message() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_ttl_override_round_trips() {
     bolero::check!()
         .with_iterations(super::ITERATIONS)

@@ -18,7 +18,7 @@ fn outcome(definition: &str, fault: &str) -> (Vec<(Property, &'static str)>, Str
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn storage_does_not_change_a_run() {
     let mut violated = BTreeSet::new();
     for lock in LOCKS {
@@ -35,7 +35,7 @@ fn storage_does_not_change_a_run() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn storage_does_not_change_a_search() {
     let properties = [Property::NoForeignRelease, Property::NoOverrun, Property::NoDeadlock];
     for (lock, faults, expected) in [
@@ -53,7 +53,7 @@ fn storage_does_not_change_a_search() {
 
 /// Most built-in definitions skip inference, so this also checks the rule that they get instead.
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_prefix_does_not_change_the_grants_of_a_built_in_definition() {
     let others = [
         "[[fault]]\nevict = 'lock'\nat = '100ms'",
@@ -73,7 +73,7 @@ fn a_prefix_does_not_change_the_grants_of_a_built_in_definition() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn storage_does_not_change_the_grants_on_a_quorum() {
     let servers = format!("[servers]\nredis = 'independent'\nnodes = 3\n{}", FAULTS[1]);
     for storage in &STORAGES {

@@ -29,7 +29,7 @@ const STATEMENTS_PER_CASE: usize = 40;
 const RANDOM_CASE_CLIENTS: usize = 3;
 
 #[test]
-#[ignore = "needs PostgreSQL; run by cargo xtask test --all"]
+#[ignore = "needs PostgreSQL; run by cargo xtask test live"]
 fn locking_cases_match_postgresql() {
     let mut server = SteppedPostgres::start(config());
     for case in CASES {
@@ -38,7 +38,7 @@ fn locking_cases_match_postgresql() {
 }
 
 #[test]
-#[ignore = "needs PostgreSQL; run by cargo xtask test --all"]
+#[ignore = "needs PostgreSQL; run by cargo xtask test live"]
 fn random_statements_match_postgresql() {
     let mut server = SteppedPostgres::start(config());
     let count = std::env::var("LOCKLAB_DATABASE_CASES").ok().and_then(|text| text.parse().ok());

@@ -87,7 +87,7 @@ fn endless_searches(scenario: &Scenario) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_search_of_a_built_in_lock_ends_unless_it_uses_timestamps() {
     let mut endless = Vec::new();
     // Kubernetes decides nothing by its timestamps, but each renewal stores one.
@@ -104,7 +104,7 @@ fn every_search_of_a_built_in_lock_ends_unless_it_uses_timestamps() {
 /// The exceptions are a known limit. While a replica is unreachable, `wait-replicas` takes the lock and rolls back
 /// forever, and each round adds to the writes that the replica has yet to get.
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_search_with_replicas_ends_unless_writes_pile_up() {
     let mut endless = Vec::new();
     for topology in ["replicated", "sentinel", "cluster"] {
@@ -127,7 +127,7 @@ fn every_search_with_replicas_ends_unless_writes_pile_up() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_search_with_an_open_transaction_ends() {
     let text = "title = 'T'\nlock = { kind = 'watchdog', ttl = '6s', retry = '4s' }\nresource.stored_in = 'mysql'
         client = [

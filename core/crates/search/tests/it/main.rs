@@ -302,7 +302,7 @@ fn session_ending_crash_is_reordered_with_simultaneous_events() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn fencing_protects_data_from_pauses_and_crashes() {
     let data = [Property::NoStaleWrite, Property::NoLostUpdate, Property::MutualExclusion, Property::NoOverrun];
     expect_test::expect![[r#"
@@ -369,7 +369,7 @@ fn search_built_in(
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn minimal_counterexample_is_independent_of_other_properties() {
     // A deadlock is detected at the end of the run, long after the progress violation.
     for (property, combined) in search_gc_pause("setnx-del", "crash=1", &[Property::NoDeadlock, Property::Progress]) {
@@ -388,7 +388,7 @@ fn lost_reply_violates_progress() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn finds_violations_after_tens_of_thousands_of_steps() {
     // A polls every millisecond while waiting for its own 30 s lease.
     let name = "redisson/nested-unlock-wrong-ttl";

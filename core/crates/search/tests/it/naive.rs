@@ -123,7 +123,7 @@ fn pauses() -> Vec<FaultKind> {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn brute_force_agrees_on_pauses() {
     for lock in ["token-lua", "fenced"] {
         compare(lock, "pause=1", &pauses());
@@ -139,7 +139,7 @@ fn brute_force_agrees_on_crashes() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn brute_force_agrees_on_message_delays() {
     let targets = [
         (0, MessageDirection::Request),
@@ -161,7 +161,7 @@ fn brute_force_agrees_on_message_delays() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn brute_force_agrees_on_clock_jumps() {
     let machines = [Machine::Node(NodeId(0)), Machine::Client(ClientId(0))];
     let jumps = (1..=12).flat_map(|ticks| [ticks * 1_000, ticks * -1_000]);
@@ -172,7 +172,7 @@ fn brute_force_agrees_on_clock_jumps() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn brute_force_agrees_on_fixed_duration_pauses() {
     let scenario = Scenario::parse("ticks", TICKS).expect("valid input");
     let mut violated = 0;

@@ -111,7 +111,7 @@ fn assert_no_outcome_is_lost(plan: Plan, faults: &str) -> (usize, usize) {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_release_that_races_with_two_attempts_keeps_every_outcome() {
     for plan in [plan(3, "redlock", "", &["0s", "1s", "1s"]), plan(4, "redlock", "", &["0s", "0s"])] {
         let (reduced, full) = assert_no_outcome_is_lost(plan, "none");
@@ -120,7 +120,7 @@ fn a_release_that_races_with_two_attempts_keeps_every_outcome() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_outcome_is_kept_after_a_fault() {
     let variants = [
         ("redlock", ""),

@@ -40,7 +40,7 @@ fn costs(summary: Summary) -> Vec<(Property, SearchAnswer<Cost>)> {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn lanes_visit_the_states_of_the_undivided_search_with_little_extra_work() {
     let search = search("token-lua", &[Property::NoForeignRelease], Reductions::Off);
     let (whole, divided) = (undivided(search.clone()), on_threads(search, 2));
@@ -49,7 +49,7 @@ fn lanes_visit_the_states_of_the_undivided_search_with_little_extra_work() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn counterexamples_are_independent_of_the_thread_count() {
     let search = search("get-then-del", &Property::ALL, Reductions::On);
     let answers = on_threads(search.clone(), 1).summary().answers;
@@ -60,7 +60,7 @@ fn counterexamples_are_independent_of_the_thread_count() {
 
 /// The lanes come across this violation first, because it takes three faults.
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_late_counterexample_is_that_of_a_search_that_never_scouts() {
     let text = "title = 'T'\nservers = { redis = 'independent', nodes = 5 }
         lock = { kind = 'redlock', ttl = '3s', retry = '1s' }
@@ -90,7 +90,7 @@ fn a_search_that_is_stopped_before_it_minimizes_reports_what_it_has_scouted() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn shards_together_find_the_minimal_counterexamples() {
     let common = search("get-then-del", &[Property::NoForeignRelease, Property::NoLostUpdate], Reductions::On);
     let shards = [0, 1, 2].map(|index| {

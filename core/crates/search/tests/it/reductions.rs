@@ -111,7 +111,7 @@ fn compare_in(scenario: &Scenario, lock: &LockSpec, faults: &str, arrivals: Arri
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn reductions_change_no_answer_on_one_node() {
     const FAULTS: [&str; 10] = [
         "none",
@@ -150,7 +150,7 @@ fn reductions_change_no_answer_on_one_node() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn reductions_change_no_answer_with_frequent_polling() {
     let (mut full_states, mut reduced_states) = (0, 0);
     for (lock, faults) in [
@@ -171,7 +171,7 @@ fn reductions_change_no_answer_with_frequent_polling() {
 
 /// With one client paused and one polling, the next step of a third client affects both.
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn reductions_change_no_answer_with_three_clients() {
     let third = "[[client]]\nname = \"C\"\nstarts = \"3100us\"\nwork = \"1ms\"\n[expect";
     let text = SINGLE_NODE.replace("[expect", third).replace("@lock", "get-then-del").replace("@latency", "300us");
@@ -184,7 +184,7 @@ fn reductions_change_no_answer_with_three_clients() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn reductions_change_no_answer_on_three_nodes() {
     let sequential = "dispatch = \"sequential\"";
     let (mut full_states, mut reduced_states, mut violated) = (0, 0, 0);
@@ -204,7 +204,7 @@ fn reductions_change_no_answer_on_three_nodes() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn node_symmetry_hides_no_planted_mistake() {
     for (mistake, faults) in [
         ("check_validity = false", "pause=1"),
@@ -234,7 +234,7 @@ fn lock_step(lock: &LockSpec, clients: usize) -> Scenario {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn reductions_change_no_answer_for_any_built_in_lock() {
     for lock in locklab_locks::all_specs() {
         compare_in(&lock_step(lock, 2), lock, "crash=1", Arrivals::Scripted);
@@ -243,7 +243,7 @@ fn reductions_change_no_answer_for_any_built_in_lock() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn reductions_hide_no_planted_race() {
     const SET: &str = "SET {key} {token} NX PX {ttl_ms} -> OK: next, nil: retry";
     const CHECK_THEN_SET: &str = "EXISTS {key} -> 0: next, *: retry\n    SET {key} {token} PX {ttl_ms}";
@@ -282,7 +282,7 @@ fn compare_each_property(text: &str, faults: &str, arrivals: Arrivals, plant: fn
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn scouting_misses_no_violation() {
     for (lock, faults) in [
         ("get-then-del", "pause=1"),
@@ -310,7 +310,7 @@ fn transactions(lock: &str, steps: &str) -> String {
 const COMMIT_AFTER_UNLOCK: &str = "'begin', 'lock', 'read', 'write', 'unlock', 'commit'";
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn reductions_change_no_answer_with_transactions() {
     assert!(compare_each_property(&transactions("token-lua", COMMIT_AFTER_UNLOCK), "none", Arrivals::Free, |_| {}) > 0);
     for (lock, steps) in [

@@ -13,7 +13,7 @@ const MAX_STATES: usize = 14_000;
 const MAX_UNSEARCHED: usize = 22;
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn search_misses_no_violation_of_a_built_in_scenario() {
     let (mut searched, mut skipped, mut failures) = (0, String::new(), Vec::new());
     for entry in library::all() {

@@ -135,27 +135,27 @@ fn assert_sound(servers: &str, locks: &[&str], budgets: &[&str], max_states: usi
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn merged_states_are_equivalent_for_every_built_in_lock() {
     let locks: Vec<&str> = locklab_locks::all_specs().iter().map(|lock| &*lock.name).collect();
     assert_sound("", &locks, &["pause=1", "drop-reply=1", "crash-data-loss=1"], MAX_STATES_EVERY_LOCK);
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn merged_states_are_equivalent_deeper_into_a_run() {
     let faults = ["pause=1", "crash=1", "drop-reply=1", "crash-data-loss=1", "delay=1"];
     assert_sound("", &["token-lua", "fenced", "watchdog"], &faults, MAX_STATES);
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn merged_states_are_equivalent_after_two_faults() {
     assert_sound("", &["token-lua"], &["pause=1,crash=1", "pause=2"], MAX_STATES_TWO_FAULTS);
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn merged_states_are_equivalent_with_several_servers() {
     let replicated = "[servers]\nredis = \"replicated\"\nreplicas = 1\nlag = \"5ms\"";
     assert_sound(replicated, &["token-lua", "wait-replicas"], &["failover=1", "pause=1"], MAX_STATES);
@@ -173,7 +173,7 @@ fn merged_states_are_equivalent_with_several_servers() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn connection_state_is_hashed() {
     let faults = ["partition-silent=1", "reset=1"];
     assert_sound("", &["watchdog", "bsm-redislock", "redisson"], &faults, MAX_STATES_EVERY_LOCK);

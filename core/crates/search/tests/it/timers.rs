@@ -58,7 +58,7 @@ fn brute_force_violations(scenario: &Scenario, lock: &locklab_locks::LockSpec) -
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn search_misses_no_violation_caused_by_a_delayed_reply() {
     let (single, nodes) = ("redis = \"single\"", "redis = \"independent\"\nnodes = 1");
     let mut searched = 0;

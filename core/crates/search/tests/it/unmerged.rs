@@ -102,7 +102,7 @@ fn a_script_may_store_the_time_under_a_computed_command_name() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_script_may_learn_the_time_from_an_expiry() {
     for (set_expiry, is_late) in [
         ("'PEXPIRE', 'probe', 1", "redis.call('PEXPIRETIME', 'probe') > 1700000004000"),
@@ -121,7 +121,7 @@ fn a_script_may_learn_the_time_from_an_expiry() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_statement_may_compare_the_time_with_a_date() {
     assert_finds_late_takeover(
         "acquire:
@@ -160,7 +160,7 @@ fn the_time_matters_before_it_is_first_read() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn merging_hides_no_violation_of_a_built_in_lock() {
     for (lock, faults) in [
         ("token-lua", "pause=1"),

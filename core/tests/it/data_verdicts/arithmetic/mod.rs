@@ -76,7 +76,7 @@ fn the_verdict_agrees_with_the_balances() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_verdict_agrees_with_the_balances_in_many_runs() {
     assert_agreement(2_000);
 }

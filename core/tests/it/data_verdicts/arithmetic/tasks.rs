@@ -139,7 +139,7 @@ fn the_verdict_on_each_task_agrees_with_its_sum() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_verdict_on_each_task_agrees_with_its_sum_in_many_runs() {
     TASKS.into_iter().for_each(|task| assert_agreement(task, 600));
 }

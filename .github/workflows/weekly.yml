@@ -1,0 +1,26 @@
+# Runs every test suite in full and fuzzes the parsers, once a week and before a release.
+name: weekly
+on:
+  schedule:
+    - cron: "0 3 * * 1"
+  workflow_dispatch:
+  workflow_call:
+permissions:
+  contents: read
+jobs:
+  all:
+    runs-on: ubuntu-latest
+    # As root on Debian, a suite installs the servers and browsers that it needs.
+    container: rust:1-bookworm
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+      - uses: mamba-org/setup-micromamba@v2
+      - run: cargo --locked xtask test --all
+  fuzz:
+    runs-on: ubuntu-latest
+    container: rust:1-bookworm
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+      - run: cargo --locked xtask fuzz
