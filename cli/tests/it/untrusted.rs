@@ -35,6 +35,7 @@ fn sql_is_parsed_even_if_no_simulated_run_reaches_it() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_replay_code_with_its_own_commands_must_be_saved_to_run_on_an_external_server() {
     let dir = tempfile::tempdir().unwrap();
     let lock = dir.path().join("mine.lock");

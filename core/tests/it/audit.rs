@@ -306,6 +306,7 @@ fn data_that_is_written_with_nx_is_not_a_lock() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn keys_without_a_token_have_defects_only_if_somebody_waits_for_them() {
     let code = reviewed(&short_log("0 a SET otp 493817 NX EX 300; 9000 a GET otp; 9001 a DEL otp"));
     assert_eq!([FindingClass::Defect, FindingClass::Warning].map(|class| code.count(class)), [0, 1]);

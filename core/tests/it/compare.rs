@@ -156,6 +156,7 @@ fn the_example_of_a_cell_has_its_fault_during_the_work() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_first_line_follows_from_the_results_and_names_no_winner() {
     let first_line = |locks: &[&str], fault| {
         let locks = locks.iter().map(|name| LockSelector::BuiltIn((*name).to_owned())).collect();

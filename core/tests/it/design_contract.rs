@@ -197,6 +197,7 @@ fn an_outdated_read_is_named_as_the_file_names_it() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_rival_that_gives_up_does_not_deadlock_by_coming_again() {
     let clients = "A.steps=['lock p','100ms','lock q','atomic','unlock q','unlock p'] ; \
         B.steps=['lock q','100ms','lock p','atomic','unlock p','unlock q']";

@@ -51,6 +51,7 @@ impl Watched {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_verdict_and_then_the_fix_are_shown_before_the_confirmation() {
     let watched = Watched::new(&scenario(""), FailureMode::Pause);
     let diagnosed = watched.frames.iter().find(|interim| interim.problem.is_some()).unwrap();

@@ -43,6 +43,7 @@ const FAULTS: [(FailureMode, &str); 6] = [
 ];
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_advice_for_a_random_design_withstands_a_pause() {
     check_random_designs(1, &FAULTS[..1]);
 }

@@ -51,6 +51,7 @@ fn a_limit_has_the_name_of_the_fault_that_causes_it() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_type_selects_its_cases() {
     assert_eq!(FailureMode::select("delay"), Ok(vec![FailureMode::DelayRequest, FailureMode::DelayRelease]));
     assert_eq!(parse_budget("drop").unwrap().to_string(), "drop-request=1,drop-reply=1");

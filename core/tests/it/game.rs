@@ -36,6 +36,7 @@ fn effects(history: &History) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn each_solution_wins_and_some_repairs_stop_it() {
     let mut table = String::new();
     for level in &LEVELS {

@@ -386,6 +386,7 @@ fn every_built_in_scenario_has_its_headline() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_misuse_of_a_sound_lock_is_told_as_it_happened() {
     let with_steps =
         |steps| answer(&format!("lock.kind = 'redisson'\nclient = [{{ name = 'A', count = 2, steps = {steps} }}]"));
@@ -481,6 +482,7 @@ fn a_wait_for_the_holder_the_network_or_the_server_is_no_slow_poll() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_fix_that_only_lets_a_leaked_lock_expire_says_so() {
     let resent = "lock = { kind = 'redisson', resends = 3, stop_watchdog_on = 'confirmed-release' }
         client = [{ name = 'A', starts = '1s', work = '1s' }, { name = 'B', starts = '10s', work = '1s' }]

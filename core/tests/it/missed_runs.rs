@@ -71,6 +71,7 @@ fn a_job_at_the_time_limit_is_unknown_unless_it_is_stuck() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_time_limit_adds_no_missed_run_and_turns_no_miss_into_a_pass() {
     let clients = [
         "{ name = 'A', work = '5s' }",

@@ -104,6 +104,7 @@ fn tasks_in_a_users_words_get_a_cure() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_longer_lease_is_the_last_resort_for_a_pause() {
     let without = |kinds: &str| set(built_in("expiry/gc-pause"), &format!("ruled_out=[{kinds}]")).unwrap();
     assert_eq!(edits(&without("'atomic'")), "version");
@@ -167,6 +168,7 @@ fn a_run_that_the_crash_killed_needs_no_queue() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn waiting_for_a_long_lease_is_no_fix() {
     let cron = input!("one-day-lease");
     assert_eq!(edits(&format!("ruled_out = ['lease', 'guard', 'idempotency-key']\n{cron}")), "none found");

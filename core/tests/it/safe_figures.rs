@@ -176,6 +176,7 @@ fn the_figures_of_the_table_hold_against_an_eager_rival() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_table_does_not_count_on_a_rival_that_retries_slowly() {
     let figure = table_figure("redlock", FailureMode::Pause, Span::from_secs(30), Span::from_secs(2));
     assert_eq!(figure, Some(Span::from_millis(27_900)));

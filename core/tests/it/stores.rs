@@ -25,6 +25,7 @@ const CASES_PER_GUARD: u32 = 56;
 const CLIENTS: [&str; 2] = ["A", "B"];
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_store_gives_the_same_answers() {
     for guard in Guard::ALL {
         let config = ProptestConfig { cases: CASES_PER_GUARD, failure_persistence: None, ..ProptestConfig::default() };

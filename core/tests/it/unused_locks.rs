@@ -189,6 +189,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow; run by cargo xtask test slow"]
     fn a_fault_that_keeps_the_lock_from_a_rival_is_told(
         design in designs().prop_filter("one message must matter", |design| design.lock != "redlock"),
         program in programs(),
@@ -220,6 +221,7 @@ fn a_holder_that_hangs_in_an_inner_unlock_has_stalled() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_key_that_arrives_after_a_restart_is_that_of_the_dead_process() {
     for lock in ["lock-row", "setnx-del", "token-lua"] {
         let answer = answer(&format!(
@@ -287,6 +289,7 @@ fn an_unlock_that_is_the_last_event_of_a_run_can_leave_the_lock_taken() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_lock_without_a_ttl_is_not_stuck_wherever_the_time_limit_falls() {
     for lock in ["setnx-del", "advisory-lock"] {
         let first_line = |limit: u32, fault: &str| {

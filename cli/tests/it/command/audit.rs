@@ -7,6 +7,7 @@ use super::{locklab, locklab_with};
 const LOG: &str = "core/tests/it/data/monitor/get-then-del.txt";
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_log_gives_reports_and_a_draft_that_can_be_reviewed() {
     let dir = tempfile::tempdir().unwrap();
     let [html, drafts] = ["report.html", "drafts"].map(|name| dir.path().join(name).display().to_string());

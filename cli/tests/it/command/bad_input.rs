@@ -268,6 +268,7 @@ fn unwritable_output_path_is_reported() {
 
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn output_never_overwrites_an_input_file() {
     let dir = tempfile::tempdir().unwrap();
     let text = fs::read_to_string(workspace().join(GC_PAUSE)).unwrap();

@@ -39,6 +39,7 @@ fn these_are_the_cases_of_the_readme() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn each_case_has_data_and_one_fix_and_fits_on_a_screen() {
     for (case, step) in CASES {
         let output = locklab(&["run", case]);

@@ -28,6 +28,7 @@ fn small_comparisons_include_details_and_replay_codes() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn all_formats_agree() {
     let document: Value = serde_json::from_str(&compare("json")).expect("it is JSON");
     let rows = document["rows"].as_array().expect("rows");

@@ -21,6 +21,7 @@ fn lock_file_runs_in_a_built_in_scenario() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn replay_does_not_need_the_lock_file() {
     let result = locklab(&["run", "expiry/gc-pause", "--lock", CUSTOM_LOCK, "-v"]);
     let replayed = locklab(&["replay", &replay_code(&result), "-v"]);
@@ -54,6 +55,7 @@ fn explain_shows_code_timeline_and_next_steps() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn comparison_cell_has_a_replay_code() {
     let result = locklab(&["compare", "--lock", CUSTOM_LOCK, "--faults", "pause"]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""));

@@ -42,6 +42,7 @@ fn assert_result(command: &str, input: &str, headline: &str, code: i32) {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_run_passes_only_if_it_tested_something_and_did_no_harm_or_was_as_expected() {
     let cases: [(&str, &[&str], &str, i32); 24] = [
         ("-", &[], "No violations", 0),
@@ -80,6 +81,7 @@ fn a_run_passes_only_if_it_tested_something_and_did_no_harm_or_was_as_expected()
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_line_says_so_if_the_expectation_decides() {
     for (args, line) in [
         ("gc-pause", Some("0, because")),

@@ -45,6 +45,7 @@ fn help_is_a_command() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn every_verb_takes_a_lock() {
     let folder = Folder::new();
     folder.assert_works("run v3", "(release/deletes-next-holder), with v3 (set-nx-ex)");

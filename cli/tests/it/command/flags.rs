@@ -39,6 +39,7 @@ fn the_spellings_of_a_fault_give_one_report() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_timeout_gives_no_result_unless_something_has_failed() {
     for command in ["run v4", "compare", "compare --shard 1/2", "explore v4", "review v4", "review gc-pause"] {
         assert_eq!(run(&format!("{command} --timeout 1us")).code, Some(3), "{command}");
@@ -50,6 +51,7 @@ fn a_timeout_gives_no_result_unless_something_has_failed() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_file_that_a_run_fixes_runs_without_harm_and_is_never_replaced() {
     for input in ["v1", "gc-pause --lock docs/examples/our-lock.lock", "gc-pause --lock etcd --ttl 30s"] {
         let folder = tempfile::tempdir().unwrap();

@@ -34,6 +34,7 @@ fn a_lock_without_a_ttl_stays_blocked_after_a_crash() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_mark_follows_the_verdict_of_the_single_run_and_not_the_expectation() {
     let cases = [
         ("v1", "no-violations", '✓'),
@@ -89,6 +90,7 @@ fn a_guard_is_named_in_its_own_row() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_quorum_lock_is_not_judged_on_the_servers_of_another_lock() {
     let report = locklab(&["run", "failover/before-replication", "--lock", "v4,redlock"]).stdout;
     assert!(report.contains("redlock: Adapted:") && !report.contains("Cannot run"), "{report}");

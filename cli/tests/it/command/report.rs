@@ -216,6 +216,7 @@ fn failed_command_preserves_the_existing_output_file() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn colors_are_disabled_without_a_terminal() {
     assert!(!locklab(&["run", GC_PAUSE]).stdout.contains('\u{1b}'));
     assert!(locklab_with(&["run", GC_PAUSE], &[("CLICOLOR_FORCE", "1")], b"").stdout.contains('\u{1b}'));

@@ -60,6 +60,7 @@ fn accepting_one_operation_does_not_hide_another() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn summary_does_not_credit_a_lock_with_what_is_broken() {
     let acquire = "acquire:\n SET {key} {token} NX PX {ttl_ms} -> OK: ";
     let review =

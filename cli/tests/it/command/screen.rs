@@ -27,6 +27,7 @@ fn last_line(command: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_last_line_of_a_run_says_what_happened() {
     for (scenario, expected) in [
         ("expiry/gc-pause", "Data corrupted: B's deposit was lost"),
@@ -45,6 +46,7 @@ fn the_last_line_of_a_run_says_what_happened() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_conclusion_claims_no_more_than_the_runs_show() {
     for (command, expected) in [
         ("run expiry/gc-pause --lock v4 --set time_limit=14s", "Lock failed: A and B both held the lock"),

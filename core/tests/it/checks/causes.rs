@@ -60,6 +60,7 @@ fn a_release_that_never_works_is_cited_with_its_acquire() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_search_without_faults_finds_leaks() {
     for text in [RELEASE_NEVER_WORKS, FORGOTTEN_UNLOCK] {
         let scenario = support::scenario("leak", text);
@@ -149,6 +150,7 @@ fn public_reports_get_their_root_cause_first() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_headline_mentions_a_client_that_never_got_the_lock() {
     let run = field(include_str!("../../field/hung-work-under-watchdog.toml"));
     assert_eq!(

@@ -152,6 +152,7 @@ fn a_session_lock_that_is_not_released_still_ends_with_its_session() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn an_edit_says_that_it_drops_the_data_in_the_value() {
     let report = with_edits(include_str!("../data/locks/value-with-data.lock"));
     assert!(finding(&report, "no-owner-check:release").fix.english().contains("drops the value"));

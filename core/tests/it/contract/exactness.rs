@@ -42,6 +42,7 @@ fn defects_in(trial: &str, text: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_semaphore_may_admit_only_its_permits() {
     let semaphore = |limit| {
         format!(
@@ -58,6 +59,7 @@ fn a_semaphore_may_admit_only_its_permits() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_reader_must_wait_for_the_writer() {
     let lock = |test| {
         format!(
@@ -148,6 +150,7 @@ fn a_queued_command_is_not_a_separate_check() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_marker_that_the_job_is_done_is_not_a_stall() {
     let text = "acquire:\n EXISTS {key}:done -> 0: next, 1: refused\n SET {key} {token} NX PX {ttl_ms} -> OK: next, nil: retry\n\
         release:\n SET {key}:done 1\n DELEX {key} IFEQ {token}\n";

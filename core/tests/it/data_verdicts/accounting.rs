@@ -203,6 +203,7 @@ fn a_lock_that_is_a_transaction_is_retried_as_a_whole() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_row_lock_can_be_part_of_a_deadlock() {
     let is_deadlock = |access: &str| {
         let inverted = format!("A.steps=['begin', '{access}', '1s', 'lock', 'unlock', 'commit']");

@@ -39,6 +39,7 @@ fn is_credited(text: &str) -> bool {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_design_that_is_credited_needs_no_lock() {
     let (mut credited, mut harmed) = (0, 0);
     for resource in RESOURCES {

@@ -97,6 +97,7 @@ fn a_job_that_two_holders_call_needs_a_key() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn data_that_redis_loses_belongs_in_a_database() {
     let single = "servers.redis=single";
     let isolation = "fault=[{ partition = 'redis', from = ['sentinels', 'replica-1'], at = '100ms', for = '6s' }]";

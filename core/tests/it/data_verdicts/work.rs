@@ -101,6 +101,7 @@ fn a_statement_outlives_its_client() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_search_finds_the_faults_that_let_work_overlap() {
     let in_parts = "A.steps=['lock', '1s', '1s', 'unlock']";
     let cases: [(&[&str], _, _); _] = [

@@ -6,6 +6,7 @@ use locklab_search::SearchAnswer;
 use crate::{search_in, summary};
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn without_a_key_the_choice_is_between_a_repeat_and_a_loss() {
     const REPEAT: &[Property] = &[Property::ExactlyOnce];
     const LOSS: &[Property] = &[Property::AllOrNothing];

@@ -49,6 +49,7 @@ events = ["A.acquired"]
 const SMALL: &str = include_str!("small.toml");
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn finds_a_deadlock_with_a_very_long_cycle() {
     // Renewals every 3,333 ms and retries every 100 ms give a cycle of 333 s.
     let text = library::find("pitfalls/self-deadlock").expect("built-in scenario").text;
@@ -69,6 +70,7 @@ fn a_run_that_will_be_endless_is_not_judged_before_it_has_done_its_work() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_job_that_waits_for_ever_is_missed() {
     let text = "title = 'T'\nlock.kind = 'watchdog'\nresource.kind = 'job'\n\
         client = [{ name = 'A', steps = ['lock'] }, { name = 'B', starts = '1s', work = '1s' }]";
@@ -257,6 +259,7 @@ fn lease_tolerates_a_crash() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn crash_deadlocks_a_lock_without_a_lease() {
     expect_test::expect![[r#"
         51 states

@@ -131,6 +131,7 @@ fn brute_force_agrees_on_pauses() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn brute_force_agrees_on_crashes() {
     let crashes = [0, 1].map(|client| FaultKind::Crash { client: ClientId(client), restart: None });
     for lock in ["token-lua", "fenced", "setnx-del", "setnx-unchecked"] {

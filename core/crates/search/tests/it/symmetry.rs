@@ -31,6 +31,7 @@ fn costs(lock: &str, faults: &str, [one, other]: [&str; 2]) -> Vec<Option<Cost>>
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn order_of_identical_clients_changes_no_answer() {
     for (lock, faults) in [("token-lua", "pause=1"), ("token-lua", "crash=1"), ("setnx-del", "crash=1")] {
         assert_eq!(costs(lock, faults, ["A", "B"]), costs(lock, faults, ["B", "A"]), "{lock} {faults}");
