@@ -65,35 +65,25 @@ fn pair(first: &dyn Localize, second: &dyn Localize) -> Text {
 }
 
 #[test]
-fn a_message_rounds_durations_as_far_as_they_stay_apart() {
+fn a_message_rounds_a_duration_to_three_digits_or_two_units() {
     for (first, second, expected) in [
         (15_002_310, 10_018_960, "15 s, 10 s"),
-        (10_002_310, 10_000_000, "10.002 s, 10 s"),
-        (9_999_000, 10_000_000, "9.999 s, 10 s"),
-        (7_666_666, 7_666_666, "7.67 s, 7.67 s"),
-        (3_661_001_000, 1_000, "1 h 1 min 1 s, 1 ms"),
+        (29_001_001, 29_001_000, "29 s, 29 s"),
+        (7_666_666, 1_000, "7.67 s, 1 ms"),
+        (873_400_000, 3_661_001_000, "14 min 33 s, 1 h 1 min"),
+        (43_208_000_000, 86_486_000_000, "12 h, 1 d"),
     ] {
         assert_eq!(pair(&Span(first), &Span(second)).english(), expected);
     }
     assert_eq!(pair(&Time(10_021_378), &Span(10_018_960)).chinese(), "10.021 秒, 10 秒");
-    assert_eq!(pair(&Time(250), &Short(Span(6_999_000))).english(), "0.0003s, 6.999s");
-}
-
-#[test]
-fn a_clause_gets_its_digits_back_beside_a_near_miss() {
-    let clause = pair(&"paused", &Span(10_001_000));
-    assert_eq!(clause.english(), "paused, 10 s");
-    assert_eq!(pair(&clause, &Span::from_secs(10)).english(), "paused, 10.001 s, 10 s");
+    assert_eq!(pair(&Time(250_400), &Short(Span(6_999_000))).english(), "0.25s, 6.999s");
 }
 
 proptest! {
     #[test]
-    fn rounding_keeps_the_order_of_durations(base in spans(), offsets in [0..200_000_u64, 0..2_000, 0..200_000]) {
-        let exact = offsets.map(|offset| base + Span(offset) - Span(1_000));
-        let message = pair(&pair(&exact[0], &exact[1]), &exact[2]);
+    fn rounding_keeps_the_order_of_durations_and_never_overstates_a_limit(base in spans(), offset in 0..200_000_u64) {
+        let message = pair(&pair(&base.rounded_down(), &base), &(base + Span(offset)));
         let shown: Vec<Span> = message.english().split(", ").map(|text| text.parse().unwrap()).collect();
-        for (first, second) in [(0, 1), (0, 2), (1, 2)] {
-            prop_assert_eq!(shown[first].cmp(&shown[second]), exact[first].cmp(&exact[second]), "{:?}", message);
-        }
+        prop_assert!(shown.is_sorted() && shown[0] <= base, "{:?}", message);
     }
 }

@@ -4,11 +4,10 @@
 
 use locklab_checker::{Harm, OutdatedRead, Property};
 use locklab_explain::RootCause;
-use locklab_history::Header;
 use locklab_history::choices::Choice;
-use locklab_history::time::{Rounded, Span, Time};
+use locklab_history::time::{Span, Time};
 use locklab_i18n::Text;
-use locklab_scenario::{FaultKind, format_faults};
+use locklab_scenario::format_faults;
 use locklab_search::{Cost, Counterexample};
 use locklab_simulator::Plan;
 use serde::{Deserialize, Serialize};
@@ -91,7 +90,7 @@ impl StoredCounterexample {
                     .scenario
                     .faults
                     .iter()
-                    .map(|fault| rounded_clause(&fault.kind, &run.history.header))
+                    .map(|fault| crate::fault_clause(&fault.kind, &run.history.header))
                     .collect(),
                 what_happened: run.report.describe(property, &run.history).unwrap_or_else(|| property.violation()),
                 starts: moved_clients.iter().map(|it| (it.name.to_string(), it.starts.since(Time::START))).collect(),
@@ -116,15 +115,6 @@ impl AsRef<Cost> for StoredCounterexample {
     fn as_ref(&self) -> &Cost {
         &self.cost
     }
-}
-
-/// A search ends its faults a microsecond after a timer, which prose need not show.
-fn rounded_clause(fault: &FaultKind, header: &Header) -> Text {
-    let mut fault = fault.clone();
-    if let Some(duration) = fault.duration_mut() {
-        *duration = Rounded(*duration).span();
-    }
-    crate::fault_clause(&fault, header)
 }
 
 /// Normalizes an empty list of non-default choices to the default choices.

@@ -1,6 +1,6 @@
 //! Overlapping work in the user's terms.
 
-use locklab_history::time::{Rounded, Span, Time};
+use locklab_history::time::{Span, Time};
 use locklab_history::{CellId, Header};
 use locklab_i18n::{Text, tr};
 
@@ -14,7 +14,7 @@ pub fn work_name(header: &Header, cell: CellId) -> Text {
     }
 }
 
-/// Sums up the overlaps of each cell, as in "two runs of backup overlapped for 8s". They must be ordered by start.
+/// Sums up the overlaps of each cell, as in "two runs of backup overlapped for 8 s". They must be ordered by start.
 pub fn describe_work_overlaps(header: &Header, overlaps: &[Violation]) -> Text {
     let mut overlaps = overlaps.to_vec();
     overlaps.retain(Violation::is_work_overlap);
@@ -27,7 +27,7 @@ fn describe_cell(header: &Header, overlaps: &[Violation]) -> Text {
     if overlaps.iter().any(|overlap| overlap.open) {
         return tr!("runs of {work} were still overlapping at the end", work);
     }
-    let time = Rounded(covered_time(overlaps));
+    let time = covered_time(overlaps);
     match overlaps {
         [_] => tr!("two runs of {work} overlapped for {time}", work, time),
         _ => tr!("runs of {work} overlapped for {time} in total", work, time),

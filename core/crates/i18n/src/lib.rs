@@ -5,15 +5,14 @@
 //! rejects a missing, unused or mismatched translation.
 
 mod catalog;
-mod draft;
 mod language;
 mod localize;
 mod message;
 mod nearest;
+mod spacing;
 mod text;
 
 pub use catalog::Catalog;
-pub use draft::{Draft, Measurement};
 pub use language::Language;
 pub use localize::Localize;
 pub use message::Message;

@@ -2,18 +2,18 @@
 
 use std::sync::Arc;
 
-use super::{Draft, Language, Text};
-use crate::draft::is_latin;
+use super::{Language, Text};
 use crate::msg;
+use crate::spacing::is_latin;
 
 /// A value that can be interpolated into a localized message.
 pub trait Localize {
     /// Formats the value in `language`.
     fn localize(&self, language: Language) -> String;
 
-    /// Adds the value to a message. Unlike [`localize`](Self::localize), this may [round](crate::Measurement) it.
-    fn add_to(&self, draft: &mut Draft, language: Language) {
-        draft.push_str(&self.localize(language));
+    /// Formats the value as the argument of a message. Unlike [`localize`](Self::localize), this may round it.
+    fn in_message(&self, language: Language) -> String {
+        self.localize(language)
     }
 }
 
@@ -22,8 +22,8 @@ impl<T: Localize + ?Sized> Localize for &T {
         (**self).localize(language)
     }
 
-    fn add_to(&self, draft: &mut Draft, language: Language) {
-        (**self).add_to(draft, language);
+    fn in_message(&self, language: Language) -> String {
+        (**self).in_message(language)
     }
 }
 
@@ -32,8 +32,8 @@ impl<T: Localize + ?Sized> Localize for Arc<T> {
         (**self).localize(language)
     }
 
-    fn add_to(&self, draft: &mut Draft, language: Language) {
-        (**self).add_to(draft, language);
+    fn in_message(&self, language: Language) -> String {
+        (**self).in_message(language)
     }
 }
 
@@ -52,13 +52,6 @@ impl Localize for String {
 impl Localize for Text {
     fn localize(&self, language: Language) -> String {
         self.in_language(language).to_owned()
-    }
-
-    fn add_to(&self, draft: &mut Draft, language: Language) {
-        match self.draft(language) {
-            Some(own) => draft.append(own),
-            None => draft.push_str(self.in_language(language)),
-        }
     }
 }
 

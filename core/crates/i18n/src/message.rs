@@ -2,7 +2,8 @@
 
 use std::fmt;
 
-use super::{Catalog, Draft, Language, Localize, Text};
+use super::{Catalog, Language, Localize, Text};
+use crate::spacing::append;
 
 /// Declares a fixed [`Message`], also in a constant: `msg!("Timeline")`. Braces have no special meaning.
 ///
@@ -76,14 +77,14 @@ impl Message {
 
     #[doc(hidden)]
     pub fn format(self, arguments: &[Argument]) -> Text {
-        Text::from_drafts(|language| fill(self.in_language(language), arguments, language))
+        Text::from_fn(|language| fill(self.in_language(language), arguments, language))
     }
 
     #[doc(hidden)]
     pub fn format_plural(self, plural: &'static str, (name, count): (&str, u64), others: &[Argument]) -> Text {
         let arguments = [&[(name, &count as &dyn Localize)], others].concat();
         let english = if count == 1 { self.english } else { plural };
-        Text::from_drafts(|language| {
+        Text::from_fn(|language| {
             let template = match language {
                 Language::English => english,
                 Language::Chinese => (self.catalog)().translate_plural(self.english, plural).unwrap_or(english),
@@ -120,27 +121,27 @@ impl fmt::Debug for Message {
 }
 
 /// Replaces each `{name}` with its argument, and each doubled brace with a single one.
-fn fill(template: &str, arguments: &[Argument], language: Language) -> Draft {
-    let mut filled = Draft::default();
+fn fill(template: &str, arguments: &[Argument], language: Language) -> String {
+    let mut filled = String::new();
     let mut rest = template;
     while let Some(at) = rest.find(['{', '}']) {
         let (brace, after) = rest[at..].split_at(1);
-        filled.push_str(&rest[..at]);
+        append(&mut filled, &rest[..at]);
         let placeholder = after.split_once('}').filter(|_| brace == "{").and_then(|(name, after)| {
             arguments.iter().find(|(candidate, _)| *candidate == name).map(|(_, value)| (value, after))
         });
         rest = match placeholder {
             Some((value, after)) => {
-                value.add_to(&mut filled, language);
+                append(&mut filled, &value.in_message(language));
                 after
             }
             None => {
-                filled.push_str(brace);
+                append(&mut filled, brace);
                 after.strip_prefix(brace).unwrap_or(after)
             }
         };
     }
-    filled.push_str(rest);
+    append(&mut filled, rest);
     filled
 }
 

@@ -1,49 +1,26 @@
 //! Localized strings.
 
-use std::cmp::Ordering;
-use std::fmt;
-use std::hash::{Hash, Hasher};
-
 use serde::{Deserialize, Serialize};
 
-use super::{Draft, Language};
+use super::Language;
 use crate::msg;
 
-/// A message in English and Chinese. Two texts are equal if they read the same.
-#[derive(Clone, Default, Serialize, Deserialize)]
+/// A message in English and Chinese.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Text {
     en: Box<str>,
     zh: Box<str>,
-    /// The message before its measurements were rounded. Empty if it has none.
-    #[serde(skip)]
-    drafts: Box<[(Language, Draft)]>,
 }
 
 impl Text {
     /// Creates a text from its two translations.
     pub fn new(en: impl Into<String>, zh: impl Into<String>) -> Text {
-        Text { en: en.into().into_boxed_str(), zh: zh.into().into_boxed_str(), drafts: Box::default() }
+        Text { en: en.into().into_boxed_str(), zh: zh.into().into_boxed_str() }
     }
 
     /// Builds a text by calling `render` once for each language.
     pub fn from_fn(mut render: impl FnMut(Language) -> String) -> Text {
         Text::new(render(Language::English), render(Language::Chinese))
-    }
-
-    /// Builds a text from its draft in each language.
-    pub(crate) fn from_drafts(write: impl Fn(Language) -> Draft) -> Text {
-        let mut drafts = Vec::new();
-        let text = Text::from_fn(|language| {
-            let draft = write(language);
-            let finished = draft.finish(language);
-            drafts.extend(draft.has_measurements().then_some((language, draft)));
-            finished
-        });
-        Text { drafts: drafts.into(), ..text }
-    }
-
-    pub(crate) fn draft(&self, language: Language) -> Option<&Draft> {
-        self.drafts.iter().find(|(own, _)| *own == language).map(|(_, draft)| draft)
     }
 
     /// Creates a text that needs no translation, such as an identifier.
@@ -84,38 +61,6 @@ impl Text {
             Language::English => &self.en,
             Language::Chinese => &self.zh,
         }
-    }
-}
-
-impl PartialEq for Text {
-    fn eq(&self, other: &Text) -> bool {
-        (&self.en, &self.zh) == (&other.en, &other.zh)
-    }
-}
-
-impl Eq for Text {}
-
-impl PartialOrd for Text {
-    fn partial_cmp(&self, other: &Text) -> Option<Ordering> {
-        Some(self.cmp(other))
-    }
-}
-
-impl Ord for Text {
-    fn cmp(&self, other: &Text) -> Ordering {
-        (&self.en, &self.zh).cmp(&(&other.en, &other.zh))
-    }
-}
-
-impl Hash for Text {
-    fn hash<H: Hasher>(&self, state: &mut H) {
-        (&self.en, &self.zh).hash(state);
-    }
-}
-
-impl fmt::Debug for Text {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Text").field("en", &self.en).field("zh", &self.zh).finish()
     }
 }
 

@@ -2,7 +2,7 @@
 
 use locklab_checker::Harm;
 use locklab_compare::FailureMode;
-use locklab_history::time::{Rounded, Span};
+use locklab_history::time::{Span};
 use locklab_i18n::{Text, tr};
 
 use super::wording::{list, title, titles};
@@ -49,7 +49,7 @@ fn recovery_times(assessment: &Assessment) -> Vec<Text> {
     let findings = crashes.into_iter().filter_map(|condition| assessment.finding(condition));
     let recovers = |finding: &&ConditionResult| finding.result.longest_wait > Span::ZERO && !waited_too_long(finding);
     let with_wait = |finding: &ConditionResult| {
-        tr!("{mode}, up to {wait}", mode = title(finding.condition), wait = Rounded(finding.result.longest_wait).span())
+        tr!("{mode}, up to {wait}", mode = title(finding.condition), wait = finding.result.longest_wait)
     };
     findings.filter(recovers).map(with_wait).collect()
 }

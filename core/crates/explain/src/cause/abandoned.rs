@@ -3,7 +3,7 @@
 //! The *last term* of a lease is the last expiry that it was given.
 
 use locklab_checker::{Manner, Property};
-use locklab_history::time::{Rounded, Span};
+use locklab_history::time::Span;
 use locklab_history::{
     ClientEvent, DeadEntry, EventKind, FaultEvent, GrantEvent, Lease, LeaveReason, LockEvent, NEVER, Phase, ServiceKind,
 };
@@ -49,7 +49,7 @@ impl<'a> Analysis<'_, 'a> {
             }
             Manner::SkippedRuns(_) => tr!(
                 "Its lease lasts {ttl}, and a run is due every {period}.",
-                ttl = Rounded(trace.term_length(term)?).span(),
+                ttl = trace.term_length(term)?,
                 period = period_of_blocked_client(trace, lease, violation.event)?
             ),
             _ => return None,
@@ -105,7 +105,7 @@ fn describe<'a>(trace: &Trace<'a>, lease: &Lease, departure: &Departure) -> Trac
             tr!(
                 "{ending}, so the lock stayed taken. Its lease lasts {ttl}.",
                 ending = ending.plain,
-                ttl = Rounded(trace.term_length(term).unwrap_or_default()).span()
+                ttl = trace.term_length(term).unwrap_or_default()
             ),
         ),
         // The lease of a server that is down has no expiry either.

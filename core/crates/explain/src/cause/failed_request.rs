@@ -1,7 +1,6 @@
 //! Explains why a request failed although no fault was needed for that.
 
 use locklab_checker::{Manner, Property, Violation};
-use locklab_history::time::Rounded;
 use locklab_history::{NEVER, Phase};
 use locklab_i18n::{Text, tr};
 
@@ -44,13 +43,13 @@ impl<'a> Analysis<'_, 'a> {
         }) {
             return Some(breach);
         }
-        let (name, time) = (trace.name(client), Rounded(trace.span(acquire.start..end)).span());
+        let (name, time) = (trace.name(client), trace.span(acquire.start..end));
         if let Some(poll) = self.waits().iter().find(|wait| wait.end == end && wait.is_slow_poll()) {
             let claim = tr!(
                 "{name} gave up after waiting for {time}, although the lock was free for {free} of that time. {reason}",
                 name,
                 time,
-                free = Rounded(poll.overslept).span(),
+                free = poll.overslept,
                 reason = setback::explain_slow_poll(trace, *poll)
             );
             return Some(CauseKind::FailedRequest.at(end, claim));

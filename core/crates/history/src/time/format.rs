@@ -1,11 +1,11 @@
 //! Prints durations and times. Every form can be parsed as a [`Span`].
 //!
-//! As the argument of a message, a [`Span`] or a [`Time`] is a [`Measurement`], which is rounded. By itself, as in a
-//! table, it is exact. [`Short`] is never rounded, and [`Rounded`] always is.
+//! As the argument of a message, a [`Span`] or a [`Time`] is rounded. By itself, as in a table, it is exact.
+//! [`Short`] is never rounded, and [`Rounded`] always is.
 
 use std::fmt;
 
-use locklab_i18n::{Draft, Language, Localize, Measurement};
+use locklab_i18n::{Language, Localize};
 
 use super::unit::{DAY, HOUR, MICROSECOND, MILLISECOND, MINUTE, SECOND, Unit};
 use super::{Span, Time};
@@ -14,6 +14,15 @@ use super::{Span, Time};
 const LONG: Span = Span::from_secs(600);
 
 impl Span {
+    /// Returns the microseconds to which it is rounded. A short span keeps three digits, and a long one two units.
+    pub(super) fn rounding_step(self) -> u64 {
+        match self.0 {
+            micros if micros >= DAY.micros => HOUR.micros,
+            micros if micros >= HOUR.micros => MINUTE.micros,
+            micros => 10_u64.pow(micros.checked_ilog10().unwrap_or(0).saturating_sub(2)).min(SECOND.micros),
+        }
+    }
+
     /// Returns the numbers and units to print, from the largest unit to the smallest.
     fn parts(self) -> Vec<(String, Unit)> {
         // A short span has one unit, as in `90s`, unless it is a whole number of minutes, as in `2m`.
@@ -62,14 +71,8 @@ impl Localize for Span {
         parts.join(" ")
     }
 
-    /// Rounds to three significant digits, but keeps whole seconds: `1 h 1 min 1 s`.
-    fn add_to(&self, draft: &mut Draft, _: Language) {
-        draft.push_measurement(Measurement {
-            dimension: "duration",
-            value: self.0,
-            step: self.third_digit_place().min(SECOND.micros),
-            print: |micros, language| Span(micros).localize(language),
-        });
+    fn in_message(&self, language: Language) -> String {
+        Rounded(*self).span().localize(language)
     }
 }
 
@@ -86,14 +89,14 @@ impl Localize for Short {
     }
 }
 
-/// Like [`Short`], but rounded to three significant digits, for a label that is read at a glance: `7s` for 6.999 s.
+/// Like [`Short`], but rounded as a message is, for a label that is read at a glance: `7s` for 6.999 s.
 #[derive(Clone, Copy, Debug)]
 pub struct Rounded(pub Span);
 
 impl Rounded {
     /// Returns the duration that is shown.
     pub fn span(self) -> Span {
-        (self.0 + Span(self.0.third_digit_place() / 2)).rounded_down()
+        (self.0 + Span(self.0.rounding_step() / 2)).rounded_down()
     }
 }
 
@@ -131,13 +134,9 @@ impl Localize for Time {
     }
 
     /// Rounds to milliseconds, which are enough to find the event in a timeline.
-    fn add_to(&self, draft: &mut Draft, _: Language) {
-        draft.push_measurement(Measurement {
-            dimension: "instant",
-            value: self.0,
-            step: MILLISECOND.micros,
-            print: |micros, language| Time(micros).localize(language),
-        });
+    fn in_message(&self, language: Language) -> String {
+        let step = MILLISECOND.micros;
+        Time(self.0.saturating_add(step / 2) / step * step).localize(language)
     }
 }
 

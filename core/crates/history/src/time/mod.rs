@@ -43,14 +43,9 @@ impl Span {
         self.0 / 1_000
     }
 
-    /// Rounds down to three significant digits, for a limit that must not be overstated: 27.9 s for 27.996 s.
+    /// Rounds down to what a message shows, for a limit that must not be overstated: 27.9 s for 27.996 s.
     pub fn rounded_down(self) -> Span {
-        Span(self.0 - self.0 % self.third_digit_place())
-    }
-
-    /// Returns the place value of the third significant digit: 100 for 27,996.
-    fn third_digit_place(self) -> u64 {
-        10_u64.pow(self.0.checked_ilog10().unwrap_or(0).saturating_sub(2))
+        Span(self.0 - self.0 % self.rounding_step())
     }
 }
 
