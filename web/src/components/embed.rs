@@ -2,6 +2,7 @@
 
 use yew::{Callback, Html, classes, html};
 
+use super::chip::lock_name;
 use super::narrator::narrator;
 use super::outcome::{headline, verdict_class};
 use super::playback::Playback;
@@ -16,7 +17,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     let full_page_url = format!("./#{}", state.permalink().unwrap_or_default());
     html! {
         <main class="embed">
-            <h1>{ title }{ " " }<span class="muted mono">{ &loaded.lock }</span></h1>
+            <h1>{ title }{ " " }<span class="muted">{ lock_name(&loaded.lock, state.language) }</span></h1>
             { changes_banner(&loaded, language, dispatch) }
             <p class={classes!("embed-links", verdict_class(&loaded))}>
                 <span class="verdict-text">

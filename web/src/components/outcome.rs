@@ -6,7 +6,7 @@ use locklab_core::checker::{Ending, Property};
 use locklab_core::i18n::{Language, Localize};
 use yew::{Callback, Html, classes, html};
 
-use super::chip::lock_version;
+use super::chip::lock_name;
 use super::prose::with_code;
 use crate::messages::messages;
 use crate::state::{Action, LoadedRun, ShownRun};
@@ -16,7 +16,7 @@ pub fn outcome(loaded: &LoadedRun, is_primary: bool, language: Language, dispatc
     let lock = loaded.lock.clone();
     html! {
         <div class={classes!("compared", verdict_class(loaded))} data-compared={lock.clone()}>
-            <strong class="mono">{ lock_version(&lock) }{ &lock }</strong>
+            <strong>{ lock_name(&lock, language) }</strong>
             <span class="verdict-text">{ headline(loaded, language) }</span>
             <span class="data-summary">{ summary(loaded, language) }</span>
             if let Some(note) = loaded.adaptation_note().filter(|_| !is_primary) {

@@ -3,6 +3,7 @@
 use gloo::timers::callback::Timeout;
 use yew::{Callback, Html, MouseEvent, PointerEvent, classes, component, html, use_mut_ref, use_state_eq};
 
+use super::chip::lock_name;
 use super::icon::Icon;
 use super::machine_state::MachineState;
 use super::narrator::narrator;
@@ -58,7 +59,7 @@ fn slide(state: &State, dispatch: &Callback<Action>) -> Html {
             <h1 class={state.is_on_title_slide().then_some("story-title")}>
                 { state.picture_title() }
                 if state.presentation.as_ref().is_none_or(|shown| shown.listing().is_none()) {
-                    { " · " }<span class="mono">{ &state.loaded.lock }</span>
+                    { " · " }{ lock_name(&state.loaded.lock, state.language) }
                 }
             </h1>
             { narrator(state, dispatch) }

@@ -1,6 +1,6 @@
 //! Loads the scenarios of `locklab run` with their locks, and plans the report.
 
-use locklab_core::api::{LoadedScenario, RunSpec, ScenarioSource};
+use locklab_core::api::{self, LoadedScenario, RunSpec, ScenarioSource};
 use locklab_core::design_review::DesignRequest;
 use locklab_core::locks::LockSpec;
 use locklab_core::replay::Override;
@@ -65,9 +65,10 @@ fn with_lock(
     Ok(Case { loaded, label, lock })
 }
 
-/// Returns the width of a label such as `fenced+fencing`, which names the guard that the lock includes.
+/// Returns the width of the lock's name in a report, in the wider of the languages.
 fn label_width(case: &Case) -> usize {
-    case.label.width() + case.loaded.scenario.implied_guard(&case.lock).map_or(0, |guard| "+".len() + guard.len())
+    let name = api::lock_label(&case.label);
+    name.english().width().max(name.chinese().width())
 }
 
 /// Plans the report of the cases and the saved histories.

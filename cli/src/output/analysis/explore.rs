@@ -157,7 +157,7 @@ fn write_locks(doc: &mut Document, reports: &[ExploreReport]) {
     doc.in_full(|doc| compare_locks(doc, reports));
     doc.section(tr!("Other locks"), |doc| {
         for report in reports.iter().filter(|report| report.lock != worst.lock) {
-            doc.paragraph(Inline::from(format!("{}  ", display_name(&report.lock))) + conclusion(report));
+            doc.paragraph(Inline::from(display_name(&report.lock)) + "  " + conclusion(report));
         }
     });
     doc.conclude(conclusion(worst) + tr!(" (the worst of {count} locks)", count = reports.len() as u64));
@@ -177,7 +177,9 @@ fn compare_locks(doc: &mut Document, reports: &[ExploreReport]) {
         properties
     };
     let mut rows = vec![(tr!("all locks"), violations(&reports[0], reports.len()))];
-    rows.extend(reports.iter().map(|report| (tr!("only {lock}", lock = report.lock), violations(report, 1))));
+    rows.extend(
+        reports.iter().map(|report| (tr!("only {lock}", lock = display_name(&report.lock)), violations(report, 1))),
+    );
     rows.retain(|(_, properties)| !properties.is_empty());
     doc.section(tr!("Violations by lock"), |doc| {
         for (locks, properties) in rows {

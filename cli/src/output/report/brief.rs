@@ -13,11 +13,13 @@ use crate::output::junit::{JunitCase, JunitStatus};
 pub fn line(result: &RunResult, batch: &Batch) -> Inline {
     let tone = result.mark().tone();
     let pad = |name: &str, width: usize| format!("{name}{}", " ".repeat(width.saturating_sub(name.width())));
-    let lock = pad(&result.lock_label(), batch.lock_width);
-    let names = match batch.scenarios {
-        1 => format!(" {lock}  "),
-        _ => format!(" {}  {lock}  ", pad(&result.scenario, batch.scenario_width)),
-    };
+    let names = Text::from_fn(|language| {
+        let lock = pad(result.lock_label().in_language(language), batch.lock_width);
+        match batch.scenarios {
+            1 => format!(" {lock}  "),
+            _ => format!(" {}  {lock}  ", pad(&result.scenario, batch.scenario_width)),
+        }
+    });
     let expectation = match result.as_expected() {
         Some(false) => tr!("; not what the scenario expects"),
         Some(true) | None => Text::default(),

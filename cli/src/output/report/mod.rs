@@ -140,12 +140,12 @@ impl Reporter {
                 let run = require_checked(main()?)?;
                 let headline = Some(main()?.headline().0);
                 let mut scene = run.scene();
-                scene.lock = main()?.lock_label();
+                scene.lock = main()?.lock_label().in_language(language).to_owned();
                 svg::svg(&scene, &svg::Options { language, headline, ..svg::Options::default() })
             }
             Format::Mermaid => {
                 let mut scene = require_checked(main()?)?.scene();
-                scene.lock = main()?.lock_label();
+                scene.lock = main()?.lock_label().in_language(language).to_owned();
                 mermaid::render(&scene, language)
             }
             Format::History => require_checked(main()?)?.history.to_jsonl(),

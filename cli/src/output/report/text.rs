@@ -96,7 +96,7 @@ impl TextReport {
     /// Lists the runs of one scenario beside the `main` one.
     fn write_lines(&self, doc: &mut Document, main: &RunResult) {
         let (heading, shown_above) = match self.batch.layout {
-            Layout::Repetitions => (tr!("All runs (the report above is for {lock})", lock = main.lock), None),
+            Layout::Repetitions => (tr!("All runs (the report above is for {lock})", lock = main.lock_label()), None),
             _ => (tr!("The scenario's other locks"), Some(brief::line(main, &self.batch))),
         };
         doc.section(heading, |doc| {

@@ -41,7 +41,7 @@ mod run;
 pub use run::{
     AdaptedScenario, CheckedRun, ExpectationResult, LazyFix, LoadedScenario, PreparedRun, ReplayWarning,
     Reproducibility, RunFix, RunResult, RunSpec, RunStatus, ScenarioSource, Verdicts, history_checksum, ladder,
-    parse_overrides, run, subject, write_ladder,
+    lock_label, parse_overrides, run, subject, write_ladder,
 };
 
 mod shard;

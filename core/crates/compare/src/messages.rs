@@ -183,11 +183,11 @@ impl Protection {
 impl Mechanism<'_> {
     /// Describes the lock and its protection.
     pub fn title(&self) -> Text {
-        let (lock, protection) = (&*self.lock.name, self.protection.title());
+        let (lock, protection) = (locklab_locks::display_name(&self.lock.name), self.protection.title());
         match (self.lock.guarantees.exclusion, self.protection) {
             (false, Protection::NOTHING) => tr!("no lock"),
             (false, _) => tr!("no lock, with {protection}", protection),
-            (true, Protection::NOTHING) if !self.has_variants() => Text::same(lock),
+            (true, Protection::NOTHING) if !self.has_variants() => lock,
             (true, _) => tr!("{lock} with {protection}", lock, protection),
         }
     }

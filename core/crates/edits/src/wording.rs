@@ -383,7 +383,7 @@ fn updated_cells(design: &Design) -> Vec<Option<CellId>> {
     design.steps().filter(|step| step.is_update()).map(ClientStep::named_cell).collect()
 }
 
-/// A name such as "v4 (token-lua)" means nothing to a colleague who gets only the recommendation.
+/// A name such as "v4 Lua release" means nothing to a colleague who gets only the recommendation.
 fn own_lock_name(lock: &LockSpec) -> Text {
     match locklab_locks::version(&lock.name) {
         Some(_) => tr!("your Redis lock"),
@@ -393,7 +393,7 @@ fn own_lock_name(lock: &LockSpec) -> Text {
 }
 
 fn lock_name(lock: &LockSpec) -> Text {
-    Text::same(locklab_locks::display_name(&lock.name))
+    locklab_locks::display_name(&lock.name)
 }
 
 /// The reader may not know our name for a lock that is not in the file. A row lock goes by its SQL.

@@ -41,7 +41,11 @@ impl ReviewReport {
         if warnings > 0 {
             clauses.push(tr!("{count} warning" | "{count} warnings", count = warnings));
         }
-        tr!("{verdict}: {subject}", verdict = Text::join_clauses(clauses), subject = self.subject)
+        tr!(
+            "{verdict}: {subject}",
+            verdict = Text::join_clauses(clauses),
+            subject = locklab_locks::display_name(&self.subject)
+        )
     }
 
     /// Returns the headline, followed by the ids of the defects that were not accepted.

@@ -48,7 +48,7 @@ fn name(scenario: &Scenario) -> Text {
     let title = if scenario.title == task.design().title { task.label() } else { scenario.title.clone() };
     match scenario.lock.spec() {
         Some(lock) if lock.is_no_op() => tr!("{title} without a lock", title),
-        _ => tr!("{title} with {lock}", title, lock = Text::same(locks::display_name(&scenario.lock.kind))),
+        _ => tr!("{title} with {lock}", title, lock = locks::display_name(&scenario.lock.kind)),
     }
 }
 

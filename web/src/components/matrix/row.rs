@@ -11,7 +11,6 @@ use locklab_core::tr;
 use yew::{Callback, Html, Properties, component, html};
 
 use super::detail::Detail;
-use crate::components::chip::lock_version;
 use crate::messages::messages;
 use crate::state::{Action, MatrixAction};
 use crate::worker::CellKey;
@@ -40,7 +39,6 @@ pub fn Row(properties: &RowProperties) -> Html {
         <>
         <tr>
             <th scope="row">
-                { lock_version(&mechanism.lock.name) }
                 { title(properties) }
                 if let Some(service) = mechanism.fencing_counter() {
                     <small>{ tr!("counter kept in {service}", service).in_language(*language) }</small>

@@ -10,7 +10,7 @@ use similar::ChangeTag;
 use yew::{Html, Properties, classes, component, html, use_effect_with, use_node_ref};
 
 use crate::browser;
-use crate::components::chip::{chip, lock_version};
+use crate::components::chip::{chip, lock_name};
 use crate::components::code_field::highlight_token;
 use crate::components::prose::listing;
 use crate::messages::messages;
@@ -69,7 +69,7 @@ pub fn Code(properties: &CodeProperties) -> Html {
     let revealed = line_to_reveal(&lines, run, cursor);
     html! {
         <section class="card code">
-            <h3>{ messages(*language).code }{ " " }<span class="muted mono">{ &run.history.header.lock }</span></h3>
+            <h3>{ messages(*language).code }{ " " }<span class="muted">{ lock_name(&loaded.lock, *language) }</span></h3>
             <Listing language={*language} loaded={loaded.clone()} {revealed} {lines} />
             <p class="muted small summary">{ loaded.summary.in_language(*language) }</p>
         </section>
@@ -92,7 +92,7 @@ pub fn slide_code(state: &State) -> Html {
     html! {
         <section class={classes!("slide-code", is_expanded.then_some("is-expanded"))}>
             <h3>
-                { tr!("The clients' code").in_language(*language).to_owned() }{ " " }{ lock_version(&loaded.lock) }
+                { tr!("The clients' code").in_language(*language).to_owned() }{ " " }{ lock_name(&loaded.lock, *language) }
                 if is_changed {
                     <ins>{ tr!("changed since the last run").in_language(*language).to_owned() }</ins>
                 }

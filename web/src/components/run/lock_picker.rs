@@ -3,29 +3,17 @@
 use std::rc::Rc;
 
 use locklab_core::catalog::MAIN_LOCKS;
-use locklab_core::i18n::{Language, Localize, Message};
+use locklab_core::i18n::{Language, Localize};
 use locklab_core::locks::{self, LockCategory, LockSpec};
-use locklab_core::{msg, tr};
+use locklab_core::tr;
 use yew::{Callback, Html, Properties, component, html, use_effect_with, use_state_eq};
 
 use super::check_picker::CheckPicker;
 use crate::browser;
+use crate::components::chip::lock_name;
 use crate::components::select::Select;
 use crate::messages::messages;
 use crate::state::{Action, LoadedRun, MAX_COMPARED};
-
-/// The locks that people know by another name than their id.
-const LABELS: [(&str, Message); 9] = [
-    ("setnx-del", msg!("v1 SETNX")),
-    ("setnx-expire", msg!("v2 SETNX + EXPIRE")),
-    ("set-nx-ex", msg!("v3 SET NX EX")),
-    ("token-lua", msg!("v4 token-lua")),
-    ("watchdog", msg!("v5 Watchdog")),
-    ("redisson", msg!("Redisson")),
-    ("redlock", msg!("Redlock")),
-    ("fenced", msg!("Fencing tokens")),
-    ("none", msg!("No lock")),
-];
 
 /// The value of the option that extends a menu to all locks.
 const SHOW_ALL: &str = "*";
@@ -67,7 +55,7 @@ pub fn lock_select(selected: &str, language: Language, on_select: Callback<Strin
             if locks::lookup(selected).is_none() {
                 <option value={selected.to_owned()}>
                     if let Some(original) = LockSpec::original_of(selected) {
-                        { tr!("changed {lock}", lock = label_of(original, language)).localize(language) }
+                        { tr!("changed {lock}", lock = lock_name(original, language)).localize(language) }
                     } else {
                         { messages(language).own_definition }
                     }
@@ -75,10 +63,6 @@ pub fn lock_select(selected: &str, language: Language, on_select: Callback<Strin
             }
         </LockMenu>
     }
-}
-
-fn label_of(name: &str, language: Language) -> &str {
-    LABELS.iter().find(|(known, _)| *known == name).map_or(name, |(_, label)| label.in_language(language))
 }
 
 #[derive(PartialEq, Properties)]
@@ -113,7 +97,7 @@ fn LockMenu(properties: &LockMenuProperties) -> Html {
         Callback::from(move |value: String| if value == SHOW_ALL { shows_all.set(true) } else { on_select.emit(value) })
     };
     let option = |name: &'static str| {
-        let label = label_of(name, *language);
+        let label = lock_name(name, *language);
         html! { <option value={name} disabled={unavailable.as_deref() == Some(name)}>{ label }</option> }
     };
     let others = |is_wanted: &dyn Fn(&LockSpec) -> bool| -> Html {

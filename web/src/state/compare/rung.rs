@@ -29,7 +29,7 @@ impl Rung {
         Rung {
             lock: "v2",
             name: msg!("v2"),
-            commands: msg!("SETNX, EXPIRE"),
+            commands: msg!("SETNX+EXPIRE"),
             record: [Passed, Failed, Failed, Failed, Failed, Failed],
         },
         Rung {
@@ -41,13 +41,13 @@ impl Rung {
         Rung {
             lock: "v4",
             name: msg!("v4"),
-            commands: msg!("v3 + Lua unlock"),
+            commands: msg!("Lua release"),
             record: [Passed, Passed, Passed, Failed, Failed, Failed],
         },
         Rung {
             lock: "v5",
             name: msg!("v5"),
-            commands: msg!("v4 + watchdog"),
+            commands: msg!("watchdog"),
             record: [Passed, Passed, Passed, Passed, Failed, Failed],
         },
         Rung {
@@ -58,8 +58,8 @@ impl Rung {
         },
         Rung {
             lock: "fenced",
-            name: msg!("Fencing"),
-            commands: msg!("v4 + INCR token"),
+            name: msg!("v6"),
+            commands: msg!("fencing token"),
             record: [Passed, Passed, Passed, Passed, Passed, Failed],
         },
         Rung {

@@ -161,7 +161,7 @@ impl Showcase {
         let lock = scenario.lock.spec().expect("a built-in lock");
         let history = simulator::run(&scenario, &lock, Choices::defaults()).expect("every row can run").history;
         let report = check(&history);
-        let mut row = LadderRow::new(name.to_owned(), &history, &report);
+        let mut row = LadderRow::new(Text::same(name), &history, &report);
         if is_ordered_by_tokens(&history, &report) {
             row.mark = ResultMark::Passed;
         }

@@ -175,14 +175,12 @@ fn group<Key: PartialEq>(rows: Vec<&CompareRow>, key: impl Fn(&CompareRow) -> Ke
     groups
 }
 
-/// Names rows that have the same protection: `v4 token-lua`, `v3, v4` or `version: v5, etcd`.
+/// Names rows that have the same protection: `v4 Lua release`, `v3, v4` or `version: v5, etcd`.
 fn label(group: &[&CompareRow]) -> Text {
     let name = |row: &CompareRow| match locklab_locks::version(&row.lock) {
-        _ if !row.has_lock() => tr!("no lock"),
-        Some(version) if group.len() == 1 && row.is_alone() => Text::same(format!("{version} {}", row.lock)),
         // The version that adds a counter is known by the check that it is for.
-        Some(version) if row.fencing_counter.is_none() => Text::same(version),
-        Some(_) | None => Text::same(&row.lock),
+        Some(version) if group.len() > 1 && row.fencing_counter.is_none() => Text::same(version),
+        Some(_) | None => locklab_locks::display_name(&row.lock),
     };
     let names = group.iter().map(|row| name(row)).reduce(|names, next| tr!("{names}, {next}", names, next));
     match group[0].resource {

@@ -217,7 +217,7 @@ pub fn subject(title: &Text, scenario: &str, lock: &str) -> Text {
     if locklab_locks::lookup(lock).is_some_and(|lock| lock.is_no_op()) {
         return tr!("Scenario: {title} ({scenario}), without a distributed lock", title, scenario);
     }
-    tr!("Scenario: {title} ({scenario}), with {lock}", title, scenario, lock = locklab_locks::display_name(lock))
+    tr!("Scenario: {title} ({scenario}), with {lock}", title, scenario, lock = super::lock_label(lock))
 }
 
 pub(super) fn write_setup(doc: &mut Document, run: &CheckedRun, others: &[&CheckedRun], has_question: bool) {
@@ -245,7 +245,10 @@ fn write_what_was_real(doc: &mut Document, runs: &[&CheckedRun]) {
         if group.len() == headers.len() {
             doc.paragraph(statement);
         } else {
-            doc.field(Text::list(group.iter().map(|header| &header.lock)), statement);
+            doc.field(
+                Text::join_clauses(group.iter().map(|header| locklab_locks::display_name(&header.lock))),
+                statement,
+            );
         }
     }
 }

@@ -16,13 +16,13 @@ impl RunResult {
         self.checked().map_or(ResultMark::Unknown, |run| run.ending().into())
     }
 
-    /// Returns the lock's label, after its version in the articles if it has one: `v4 token-lua`.
-    fn versioned_label(&self) -> String {
-        let suffix = if self.has_unchecked_tokens() && !self.lock.contains('+') { "+none" } else { "" };
-        let label = self.lock_label() + suffix;
-        match self.lock.split('+').next().and_then(locklab_locks::version) {
-            Some(version) => format!("{version} {label}"),
-            None => label,
+    /// Returns the name of the run's row in a ladder.
+    fn row_name(&self) -> Text {
+        let lock = self.lock_label();
+        if self.has_unchecked_tokens() && !self.lock.contains('+') {
+            tr!("{lock}, tokens unchecked", lock)
+        } else {
+            lock
         }
     }
 
@@ -49,7 +49,7 @@ impl RunResult {
 pub fn ladder(results: &[RunResult]) -> Ladder {
     let row = |result: &RunResult| match &result.outcome {
         RunStatus::Checked(run) => {
-            let mut row = LadderRow::new(result.versioned_label(), &run.history, &run.report);
+            let mut row = LadderRow::new(result.row_name(), &run.history, &run.report);
             row.mark = result.mark();
             if run.is_inconclusive() {
                 (row.outcome, row.is_harmed) = (result.headline().0, false);
@@ -57,7 +57,7 @@ pub fn ladder(results: &[RunResult]) -> Ladder {
             row
         }
         RunStatus::NotApplicable { reason, .. } => {
-            LadderRow::without_run(result.versioned_label(), tr!("Cannot run: {reason}", reason))
+            LadderRow::without_run(result.row_name(), tr!("Cannot run: {reason}", reason))
         }
     };
     Ladder { rows: results.iter().map(row).collect() }
@@ -82,7 +82,7 @@ pub fn write_ladder(doc: &mut Document, results: &[RunResult], replay_flags: &st
     }
     doc.in_full(|doc| {
         for result in results {
-            doc.details(result.versioned_label(), false, |doc| result.write(doc, replay_flags));
+            doc.details(result.row_name(), false, |doc| result.write(doc, replay_flags));
         }
     });
     doc.conclude(headline(results));
@@ -101,7 +101,7 @@ fn costs(results: &[RunResult]) -> Table {
         let Usage { total_time, completed, commands, rejected_writes, .. } = Usage::of(history);
         let cells: [Inline; 4] =
             [Rounded(total_time).into(), completed.into(), commands.into(), rejected_writes.into()];
-        table.row(result.versioned_label(), cells);
+        table.row(result.row_name(), cells);
     }
     table
 }

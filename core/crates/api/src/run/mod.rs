@@ -29,7 +29,7 @@ pub use prepared::{PreparedRun, history_checksum};
 
 mod redelivery;
 mod result;
-pub use result::{CheckedRun, ExpectationResult, Reproducibility, RunResult, RunStatus};
+pub use result::{CheckedRun, ExpectationResult, Reproducibility, RunResult, RunStatus, lock_label};
 
 mod spec;
 pub use spec::{ReplayWarning, RunSpec, ScenarioSource, parse_overrides};

@@ -4,6 +4,7 @@ use locklab_checker::{Ending, Harm, Report, RunVerdict, Target};
 use locklab_explain::{Explanation, explain};
 use locklab_history::{EndReason, EventKind, History};
 use locklab_i18n::{Text, tr};
+use locklab_locks::display_name;
 use locklab_scenario::{Adaptation, IgnoredSetting};
 use locklab_simulator::Repetition;
 use locklab_view::{Highlight, Scene};
@@ -48,12 +49,9 @@ impl RunResult {
         self
     }
 
-    /// Returns the lock's name, followed by its [implied guard](CheckedRun::implied_guard) if any: `fenced+fencing`.
-    pub fn lock_label(&self) -> String {
-        match self.checked().and_then(|run| run.implied_guard.as_ref()) {
-            Some(guard) => format!("{}+{guard}", self.lock),
-            None => self.lock.clone(),
-        }
+    /// Returns the [name](lock_label) of its lock.
+    pub fn lock_label(&self) -> Text {
+        lock_label(&self.lock)
     }
 
     /// Returns the checked run, or `None` if it was not executed.
@@ -107,6 +105,14 @@ impl RunResult {
     /// Returns a warning if this run's history differs from the one that `original` was created from.
     pub fn verify_replay(&self, original: &ReplayCode) -> Option<ReplayWarning> {
         (self.replay_code()?.checksum != original.checksum).then_some(ReplayWarning::HistoryChanged)
+    }
+}
+
+/// Returns the display name for a lock's id. A suffix for a check in the store stays, as in "etcd + fencing".
+pub fn lock_label(id: &str) -> Text {
+    match id.split_once('+') {
+        Some((lock, check)) => tr!("{lock} + {check}", lock = display_name(lock), check),
+        None => display_name(id),
     }
 }
 

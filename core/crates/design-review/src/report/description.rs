@@ -64,7 +64,7 @@ impl Describer<'_> {
             Some(timeout) => tr!("request timeout {timeout}", timeout),
             None => tr!("no request timeout"),
         };
-        let mut parts = vec![Text::same(&*lock.name), lease];
+        let mut parts = vec![locklab_locks::display_name(&lock.name), lease];
         if test_bed.margins.is_some() {
             parts.push(renewal);
         }

@@ -2,7 +2,7 @@
 
 use locklab_checker::Harm;
 use locklab_compare::FailureMode;
-use locklab_history::time::{Span};
+use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 
 use super::wording::{list, title, titles};

@@ -56,7 +56,7 @@ const CHECK_VERSION: Repair = Repair::new(
 pub static LEVELS: [Level; 9] = [
     Level {
         name: "v1",
-        title: msg!("v1: SETNX"),
+        title: msg!("v1 SETNX"),
         description: msg!(
             "`SETNX` creates the key `lock` unless it exists. Whoever created it holds the lock, until `DEL`."
         ),
@@ -85,7 +85,7 @@ pub static LEVELS: [Level; 9] = [
     },
     Level {
         name: "v2",
-        title: msg!("v2: SETNX, then EXPIRE"),
+        title: msg!("v2 SETNX+EXPIRE"),
         description: msg!("`EXPIRE` gives the key a time to live (TTL): Redis deletes it after 10 s."),
         task: BLOCK_FOREVER,
         goal: Property::NoDeadlock,
@@ -112,7 +112,7 @@ pub static LEVELS: [Level; 9] = [
     },
     Level {
         name: "v3",
-        title: msg!("v3: SET NX EX"),
+        title: msg!("v3 SET NX EX"),
         description: msg!("One command creates the key with its TTL of 10 s. A lock that expires is a *lease*."),
         task: msg!("Make one client delete the other's lock."),
         goal: Property::NoForeignRelease,
@@ -138,7 +138,7 @@ pub static LEVELS: [Level; 9] = [
     },
     Level {
         name: "v4",
-        title: msg!("v4: a Lua release"),
+        title: msg!("v4 Lua release"),
         description: msg!("One Lua script deletes the key only for its owner."),
         task: SELL_TWICE,
         goal: Property::NoOversell,
@@ -154,7 +154,7 @@ pub static LEVELS: [Level; 9] = [
     },
     Level {
         name: "v5",
-        title: msg!("v5: the watchdog"),
+        title: msg!("v5 watchdog"),
         description: msg!(
             "A watchdog renews the lease of a slow client. You have a new move: *Freeze* stops a whole process, as garbage collection does."
         ),

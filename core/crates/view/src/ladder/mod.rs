@@ -38,8 +38,8 @@ pub struct Ladder {
 /// The run of one lock.
 #[derive(Clone, Debug)]
 pub struct LadderRow {
-    /// The lock, such as `v4 token-lua`.
-    pub name: String,
+    /// The lock, such as "v4 Lua release".
+    pub name: Text,
     /// How the run ended.
     pub mark: ResultMark,
     /// What happened to the data, and who was kept waiting.
@@ -59,7 +59,7 @@ pub struct LadderRow {
 
 impl LadderRow {
     /// Creates the row of a checked run.
-    pub fn new(name: String, history: &History, report: &Report) -> LadderRow {
+    pub fn new(name: Text, history: &History, report: &Report) -> LadderRow {
         let scene = crate::scene(history, Highlight::from_report(report, &history.header));
         LadderRow {
             name,
@@ -76,7 +76,7 @@ impl LadderRow {
     }
 
     /// Creates the row of a lock that could not run.
-    pub fn without_run(name: String, reason: Text) -> LadderRow {
+    pub fn without_run(name: Text, reason: Text) -> LadderRow {
         LadderRow {
             name,
             mark: ResultMark::Unknown,

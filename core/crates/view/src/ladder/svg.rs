@@ -109,8 +109,9 @@ impl Canvas {
             ResultMark::Failed => "outcome broken",
             ResultMark::Risky | ResultMark::Unknown => "outcome fault",
         };
-        self.paragraph("name", &row.name);
-        if row.name.width() + outcome.width() + 4 > self.columns() {
+        let name = row.name.in_language(self.language);
+        self.paragraph("name", name);
+        if name.width() + outcome.width() + 4 > self.columns() {
             return self.paragraph(class, &outcome);
         }
         let right = self.width - MARGIN;

@@ -24,7 +24,7 @@ impl Ladder {
     /// Draws the ladder and its legend for a terminal of `width` columns.
     pub fn text(&self, language: Language, width: usize) -> Timeline {
         let outcome = |row: &LadderRow| format!("{} {}", row.mark.symbol(), row.outcome.in_language(language));
-        let left = self.rows.iter().map(|row| row.name.width()).max().unwrap_or(0) + GAP;
+        let left = self.rows.iter().map(|row| row.name.in_language(language).width()).max().unwrap_or(0) + GAP;
         let widest_outcome = self.rows.iter().map(|row| outcome(row).width()).max().unwrap_or(0).min(width / 2);
         let length = width.saturating_sub(left + GAP + widest_outcome).clamp(MIN_STRIP, MAX_STRIP);
         let is_beside = left + length + GAP + MIN_OUTCOME <= width;
@@ -34,7 +34,8 @@ impl Ladder {
 
         let mut lines = vec![line(left, &axis(end, length, language), Style::Faint)];
         for row in &self.rows {
-            let mut first = line(0, &format!("{:left$}", row.name), Style::Heading);
+            let name = row.name.in_language(language);
+            let mut first = line(0, &format!("{name}{}", " ".repeat(left - name.width())), Style::Heading);
             first.fragments.extend(strip(row, end, length));
             let mut parts = wrap(&outcome(row), room, room - GAP).into_iter();
             let start = line(GAP, &parts.next().unwrap_or_default(), style(row));
