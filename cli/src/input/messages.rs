@@ -53,7 +53,7 @@ pub fn too_large(path: &Path, limit: u64) -> CliError {
 }
 
 pub fn not_utf8(path: &str) -> CliError {
-    CliError::input(tr!("{path} is not valid UTF-8", path)).hint(tr!("a lock definition must be a text file"))
+    CliError::input(tr!("{path} is not valid UTF-8", path)).hint(tr!("save it again as UTF-8"))
 }
 
 pub fn invalid_pattern(pattern: &str, error: &glob::PatternError) -> CliError {

@@ -162,7 +162,7 @@ fn diagnostics_match_the_golden_file() {
 #[test]
 fn binary_and_oversized_input_is_rejected() {
     let errors = locklab_core::scenario::decode("x.toml", b"title = \"\xff\xfe\"").expect_err("this is not UTF-8");
-    assert!(errors.to_string().starts_with("error: invalid UTF-8\n --> x.toml:1:10"), "{errors}");
+    assert!(errors.to_string().starts_with("error: the file is not UTF-8 text\n --> x.toml:1:10"), "{errors}");
     let errors = Scenario::parse("x.toml", &"# much\n".repeat(1_000_000)).expect_err("this is too large");
     assert!(errors.to_string().starts_with("error: the file is too large"), "{errors}");
     let errors = Scenario::parse("x.toml", "\0\u{1}\u{2}").expect_err("these are control characters");

@@ -30,7 +30,6 @@ fn the_example_in_a_hint_fits_the_scenario() {
     for (mistake, table, replaced) in [
         (r#"fault=[{ crash = "app" }]"#, "fault.1", None),
         (r#"fault=[{ drop = "reply", at = "1s" }]"#, "fault.1", None),
-        (r#"fault=[{ partition = "app", at = "1s" }]"#, "fault.1", None),
         (r#"fault=[{ partition = "master-1", at = "1s" }]"#, "fault.1", None),
         (r#"keys=["stock", "order"]"#, "app", Some("app.work=")),
     ] {
@@ -91,4 +90,32 @@ fn a_removed_or_renamed_key_says_what_to_write() {
         assert_valid(&with(&[new]));
     }
     assert!(hint(&with(&["resource.duplicates=wastes-work"])).contains("did you mean"), "a typo in another table");
+}
+
+#[test]
+fn a_first_mistake_gets_one_error_that_says_what_to_write() {
+    for (mistake, advice) in [
+        ("lock.leaseTime=30", "`ttl`"),
+        ("lock.lockAtMostFor=30s", "`ttl`"),
+        ("lock.wait_time=3s", "`wait`"),
+        ("lock.retry=3", "delay between attempts"),
+        ("lock.retries=3", "delay between attempts"),
+        ("resource.isolation=serializable", "not modelled"),
+    ] {
+        let hint = hint(&with(&[mistake]));
+        assert!(hint.contains(advice), "{mistake}: {hint}");
+    }
+    assert!(hint("title: x\nlock:\n  kind: redisson\nclients:\n  - name: A\n").contains("TOML"));
+}
+
+#[test]
+fn a_client_is_partitioned_from_the_locks_servers_by_default() {
+    let faults = |from: &str| {
+        let text = format!(
+            "title = 'x'\nlock.kind = 'redlock'\nservers = {{ redis = 'independent', nodes = 3 }}
+             client = [{{ name = 'A', work = '1s' }}]\nfault = [{{ partition = 'A', at = '1s'{from} }}]"
+        );
+        Scenario::parse("hints", &text).unwrap().faults
+    };
+    assert_eq!(faults(""), faults(", from = ['node-1', 'node-2', 'node-3']"));
 }

@@ -11,7 +11,7 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::problem::{Place, Problem};
-use super::{Diagnostic, Diagnostics, RetiredKey};
+use super::{Diagnostic, Diagnostics, MistakenKey};
 
 /// The maximum duration in a configuration file.
 pub const YEAR: Span = Span::from_secs(365 * 24 * 3_600);
@@ -365,8 +365,8 @@ pub(crate) fn unknown_key(at: Range<usize>, given: &str, table: &str, keys: &[&s
         }
     };
     let diagnostic = diagnostics.add(at, message);
-    match RetiredKey::find(&given).filter(|retired| retired.tables.contains(&table)) {
-        Some(retired) => diagnostic.hint(retired.advice.text()),
+    match MistakenKey::find(&given).filter(|mistake| mistake.tables.contains(&table)) {
+        Some(mistake) => diagnostic.hint(mistake.advice.text()),
         None => diagnostic.names(&given, keys.iter().copied()),
     };
 }

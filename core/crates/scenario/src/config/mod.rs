@@ -5,8 +5,8 @@
 mod diagnostic;
 mod fields;
 mod limit;
+mod mistaken_keys;
 mod problem;
-mod retired;
 mod syntax;
 
 pub use diagnostic::{Diagnostic, Diagnostics, FileErrors};
@@ -18,6 +18,6 @@ pub(crate) use fields::{
     unknown_name, words, wrong_type,
 };
 pub(crate) use limit::Limit;
+pub(crate) use mistaken_keys::{MistakenKey, RETRY_COUNT};
 pub(crate) use problem::Problem;
-pub(crate) use retired::RetiredKey;
 pub(crate) use syntax::report_syntax_errors;

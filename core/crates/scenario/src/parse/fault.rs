@@ -96,8 +96,8 @@ const DATA: Key = Key::optional("data", ValueType::Keyword(|| keywords(&DATA_OUT
 
 const AFTER: Key = Key::optional("after", ValueType::Duration, || tr!("The delay before the replica is promoted."));
 
-const FROM: Key = Key::required("from", ValueType::OneOrMore(&ValueType::String), || {
-    tr!("The machines on the other side of the partition.")
+const FROM: Key = Key::optional("from", ValueType::OneOrMore(&ValueType::String), || {
+    tr!("The machines on the other side of the partition. For a client, the default is the lock's servers.")
 });
 
 const SILENT: Key = Key::optional("silent", ValueType::Boolean, || {
@@ -330,19 +330,25 @@ fn partition(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics)
     let duration = parser.duration(diagnostics);
     let silent = parser.fields.boolean("silent", diagnostics).unwrap_or(false);
     let from = parser.names.machine(input, diagnostics);
-    let Some(others) = parser.fields.strings("from", diagnostics) else {
-        if parser.fields.value("from").is_none() {
+    let others: Vec<_> = match (parser.fields.value("from"), from, parser.topology) {
+        (Some(_), ..) => {
+            let names = parser.fields.strings("from", diagnostics)?;
+            names.iter().filter_map(|name| Some((parser.names.machine(name, diagnostics)?, name.at.clone()))).collect()
+        }
+        (None, Some(Machine::Client(_)), Some(topology)) if !topology.names().is_empty() => {
+            (0..topology.names().len()).map(|node| (Machine::Node(NodeId(node as u8)), input.at.clone())).collect()
+        }
+        (None, ..) => {
             let is_client = matches!(from, Some(Machine::Client(_)));
             let other = if is_client { parser.names.example_node() } else { parser.names.example_client() };
             parser.fields.report_missing("from", &format!("from = \"{other}\""), diagnostics);
+            return None;
         }
-        return None;
     };
     let from = from?;
     let mut faults = Vec::new();
-    for other in &others {
-        let Some(to) = parser.names.machine(other, diagnostics) else { continue };
-        if !diagnostics.report(&other.at, rules::network::link_exists(from, to)) {
+    for (to, at) in others {
+        if !diagnostics.report(&at, rules::network::link_exists(from, to)) {
             faults.push(if silent {
                 FaultKind::SilentPartition { from, to, duration }
             } else {

@@ -100,7 +100,7 @@ pub(super) fn lock(
     let sorts_keys = fields.boolean("sort_keys", diagnostics).unwrap_or(false);
     let defaults = spec.as_ref().map(|spec| spec.defaults).unwrap_or_default();
     let ttl = limits::TTL.read(fields, diagnostics).unwrap_or(defaults.ttl);
-    let retry = limits::RETRY.read(fields, diagnostics).unwrap_or(defaults.retry);
+    let retry = retry(fields, diagnostics).unwrap_or(defaults.retry);
     let backoff = limits::backoff(retry).read(fields, diagnostics).unwrap_or(Span::ZERO);
     let jitter = limits::JITTER.read(fields, diagnostics).unwrap_or(defaults.jitter);
     let timeout = limits::TIMEOUT.read(fields, diagnostics).or(defaults.timeout);
@@ -194,4 +194,16 @@ fn extra_value(value: &TomlValue, diagnostics: &mut Diagnostics) -> Option<LockP
             None
         }
     }
+}
+
+/// Reads `retry`. Many libraries have a count of that name, so a bare number does not just lack its unit.
+fn retry(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Span> {
+    if let Some(count) = fields.value("retry").filter(|value| value.get_ref().is_integer()) {
+        diagnostics
+            .add(count.span(), tr!("`retry` is a duration, not a count"))
+            .allowed(tr!("a number with a unit: us, ms, s, m, h or d, such as \"250ms\""))
+            .hint(crate::config::RETRY_COUNT.text());
+        return None;
+    }
+    limits::RETRY.read(fields, diagnostics)
 }

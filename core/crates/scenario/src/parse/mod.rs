@@ -156,6 +156,12 @@ impl Scenario {
                 .hint(tr!("scenarios are TOML files; to check a recorded history, use locklab run FILE"));
             return Err(diagnostics.into_errors(name));
         }
+        if !errors.is_empty() && is_yaml(text) {
+            diagnostics
+                .add(0..0, tr!("expected a scenario, found YAML"))
+                .hint(tr!("scenarios are TOML files, with lines such as `ttl = \"30s\"`; locklab init writes one"));
+            return Err(diagnostics.into_errors(name));
+        }
         report_syntax_errors(&errors, &mut diagnostics);
         // Validating a partially parsed document would produce spurious errors.
         if !diagnostics.is_empty() {
@@ -172,6 +178,14 @@ impl Scenario {
     }
 }
 
+/// Returns whether most lines have the form `key: value` or `- item`.
+fn is_yaml(text: &str) -> bool {
+    let lines = Vec::from_iter(text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')));
+    let is_key = |word: &str| !word.is_empty() && word.chars().all(|it| it.is_alphanumeric() || "_-".contains(it));
+    let is_entry = |line: &str| line.starts_with("- ") || line.split_once(':').is_some_and(|(key, _)| is_key(key));
+    2 * lines.iter().filter(|line| is_entry(line)).count() > lines.len()
+}
+
 /// Decodes the contents of the scenario file `name`.
 ///
 /// # Errors
@@ -181,8 +195,8 @@ pub fn decode<'b>(name: &str, bytes: &'b [u8]) -> Result<&'b str, FileErrors> {
         let valid_prefix = std::str::from_utf8(&bytes[..error.valid_up_to().min(MAX_FILE_BYTES)]).unwrap_or("");
         let mut diagnostics = Diagnostics::new(valid_prefix);
         diagnostics
-            .add(valid_prefix.len()..valid_prefix.len(), tr!("invalid UTF-8"))
-            .hint(tr!("a scenario is a TOML file"));
+            .add(valid_prefix.len()..valid_prefix.len(), tr!("the file is not UTF-8 text"))
+            .hint(tr!("if it is a scenario in another encoding, such as GBK or UTF-16, save it again as UTF-8"));
         diagnostics.into_errors(name)
     })
 }

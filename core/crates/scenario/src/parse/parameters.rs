@@ -10,7 +10,7 @@ use locklab_locks::{LockParameter, LockSpec, Params};
 use super::key::{ValueType, has_key, key_names};
 use super::lock::ParsedLock;
 use super::{network, resource, servers};
-use crate::config::{Diagnostics, Place, Problem, RetiredKey, excerpt};
+use crate::config::{Diagnostics, MistakenKey, Place, Problem, excerpt};
 use crate::rules;
 
 /// Validates the parameters for the locks `selected` with `--lock` or, if there are none, for every lock that the
@@ -50,12 +50,13 @@ fn unknown_parameter(table: &ParsedLock, name: &str, spec: &LockSpec, problem: P
     let given = excerpt(name);
     let diagnostic = diagnostics.add(locate(table, &problem.place), problem.message);
     // The key may be from any table, because `--set` puts a key that it does not know into `[lock]`.
-    if let Some(retired) = RetiredKey::find(name) {
-        diagnostic.hint(retired.advice.text());
+    let library_hint = library_hint(table, name, spec);
+    if let Some(mistake) = MistakenKey::find(name).filter(|_| library_hint.is_none()) {
+        diagnostic.hint(mistake.advice.text());
         return;
     }
     diagnostic.names(&given, key_names(super::lock::KEYS).into_iter().chain(lock_specific));
-    let hint = library_hint(table, name, spec).or_else(|| table_hint(name)).or_else(|| lock_hint(table, name, spec));
+    let hint = library_hint.or_else(|| table_hint(name)).or_else(|| lock_hint(table, name, spec));
     if let Some(hint) = hint {
         diagnostic.hint(hint);
     }
