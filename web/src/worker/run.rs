@@ -1,7 +1,7 @@
 //! Simulates one run.
 
 use locklab_core::ReplayCode;
-use locklab_core::api::{CheckedRun, Error, LazyFix, PreparedRun, Reproducibility, RunSpec, RunStatus};
+use locklab_core::api::{CheckedRun, Error, LazyFix, PreparedRun, RunSpec, RunStatus};
 use locklab_core::explain::Explanation;
 use locklab_core::history::History;
 use locklab_core::i18n::Text;
@@ -55,7 +55,7 @@ impl From<FinishedRun> for CheckedRun {
 pub(crate) fn simulate(spec: &RunSpec) -> Result<Simulation, Error> {
     let (loaded, lock) = spec.load()?;
     let result = PreparedRun::new(&loaded, &lock, spec.resolve_choices(&loaded))
-        .and_then(|prepared| Ok(prepared.finish(prepared.simulate(MAX_STEPS)?, Reproducibility::Deterministic)))
+        .and_then(|prepared| prepared.run(MAX_STEPS))
         .unwrap_or_else(|error| loaded.not_applicable(&lock, error.reason));
     Ok(match result.outcome {
         RunStatus::Checked(run) => {

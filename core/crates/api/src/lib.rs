@@ -35,6 +35,7 @@ pub use job::{Checkpoint, Interim, Job, StopReason, TaskProgress, run_job};
 mod messages;
 
 mod properties;
+mod retry;
 pub use properties::parse_properties;
 
 mod run;

@@ -10,7 +10,6 @@ mod assumptions;
 mod messages;
 mod report;
 mod request;
-mod retry;
 
 pub use assumptions::{LongerRetry, ScriptedRun};
 pub use report::{ExploreReport, PropertyResult, SearchVerdict};

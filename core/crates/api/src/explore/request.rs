@@ -8,7 +8,6 @@ use locklab_simulator::{FaultBudget, NotApplicable};
 use serde::{Deserialize, Serialize};
 
 use super::messages;
-use super::retry::with_longer_retry;
 use crate::{Error, LoadedScenario, RunSpec, properties};
 
 /// A request to model-check one scenario with one lock.
@@ -92,7 +91,7 @@ impl ExploreRequest {
         let mut scenario = adapted.clone().with_client_count(count);
         let sets_retry = self.spec.overrides.iter().any(|setting| matches!(&*setting.key, "retry" | "lock.retry"));
         if !sets_retry {
-            scenario = with_longer_retry(&scenario, lock).unwrap_or(scenario);
+            scenario = crate::retry::for_search(&scenario, lock).unwrap_or(scenario);
         }
         Ok(if scenario == adapted { written.clone() } else { written.with_changes(scenario, lock) })
     }

@@ -183,8 +183,7 @@ impl LoadedScenario {
     /// Fails if the lock sends a command that is not modelled.
     pub fn run(&self, lock: &LockSpec, choices: ChoiceSpec) -> Result<RunResult, Error> {
         match PreparedRun::new(self, lock, choices) {
-            Ok(prepared) => Ok(prepared
-                .finish(prepared.simulate(locklab_simulator::MAX_LONG_RUN_STEPS)?, Reproducibility::Deterministic)),
+            Ok(prepared) => Ok(prepared.run(locklab_simulator::MAX_LONG_RUN_STEPS)?),
             Err(error) => Ok(self.not_applicable(lock, error.reason)),
         }
     }
@@ -214,10 +213,12 @@ impl LoadedScenario {
     }
 
     pub(super) fn result(&self, lock: &LockSpec, outcome: RunStatus) -> RunResult {
+        let is_as_written = *self.scenario.lock.kind == *lock.name
+            && matches!(&outcome, RunStatus::Checked(run) if run.expectation == ExpectationResult::Met);
         RunResult {
             scenario: self.scenario.name.to_string(),
             title: self.scenario.title.clone(),
-            takeaway: self.scenario.takeaway.clone(),
+            takeaway: if is_as_written { self.scenario.takeaway.clone() } else { Text::default() },
             lock: lock.name.to_string(),
             outcome,
         }

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use locklab_history::{AdaptedFaults, History};
-use locklab_i18n::Text;
+use locklab_history::{AdaptedFaults, EndReason, EventKind, History};
+use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
 use locklab_scenario::{Adaptation, ExecutionMode, Scenario, StatedKeys};
 use locklab_simulator::{NotApplicable, Plan, note_failures_without_faults};
@@ -22,6 +22,8 @@ pub struct PreparedRun<'a> {
     choices: ChoiceSpec,
     adapted: AdaptedScenario,
     plan: Arc<Plan>,
+    /// The scenario that `plan` executes, if that has a [longer retry delay](crate::retry).
+    shortened: Option<Scenario>,
 }
 
 impl<'a> PreparedRun<'a> {
@@ -35,7 +37,7 @@ impl<'a> PreparedRun<'a> {
         // Recorded choices come from a search, where the order of simultaneous events is a choice point. A replay must
         // see the same choice points. All other runs order such events as in the scenario file.
         plan.reorders_events = matches!(choices, ChoiceSpec::Recorded(_));
-        Ok(PreparedRun { loaded, lock, choices, adapted, plan: Arc::new(plan) })
+        Ok(PreparedRun { loaded, lock, choices, adapted, plan: Arc::new(plan), shortened: None })
     }
 
     /// Returns the scenario as the lock runs it.
@@ -56,11 +58,31 @@ impl<'a> PreparedRun<'a> {
         Ok(locklab_simulator::simulate(self.plan.clone(), self.choices.choices(), max_steps)?.history)
     }
 
+    /// Simulates and checks the run. If its retries would take too many steps, it gets a longer retry delay.
+    ///
+    /// # Errors
+    /// Fails if the lock sends a command that is not modelled.
+    pub fn run(mut self, max_steps: u64) -> Result<RunResult, NotApplicable> {
+        let first_limit = max_steps.min(locklab_simulator::MAX_STEPS);
+        let mut history = self.simulate(first_limit)?;
+        // Recorded choices would mean something else with another delay.
+        self.shortened = crate::retry::for_run(self.scenario(), &history).filter(|_| !self.plan.reorders_events);
+        if let Some(scenario) = &self.shortened {
+            self.plan = Arc::new(Plan::new(scenario, self.lock)?);
+        }
+        let is_cut_off = history.events.last().is_some_and(|last| last.kind == EventKind::End(EndReason::EventLimit));
+        if self.shortened.is_some() || (is_cut_off && first_limit < max_steps) {
+            history = self.simulate(max_steps)?;
+        }
+        Ok(self.finish(history, Reproducibility::Deterministic))
+    }
+
     /// Checks the run's history, compares it with the expectation and creates the replay code.
     pub fn finish(&self, mut history: History, timing: Reproducibility) -> RunResult {
         let checksum = self.checksum(&history, timing);
         history.header.adapted_faults = self.adapted_faults().map(Box::new);
-        note_failures_without_faults(&mut history, self.scenario(), self.lock, self.choices.choices());
+        let executed = self.shortened.as_ref().unwrap_or(self.scenario());
+        note_failures_without_faults(&mut history, executed, self.lock, self.choices.choices());
         let mut run = CheckedRun { timing, adaptations: self.adapted.adaptations.clone(), ..CheckedRun::new(history) };
         run.replay_code = Some(self.replay_code(checksum));
         run.implied_guard = self.loaded.scenario.implied_guard(self.lock).map(str::to_owned);
@@ -68,7 +90,7 @@ impl<'a> PreparedRun<'a> {
             return self.loaded.result(self.lock, RunStatus::Checked(Box::new(run)));
         }
         // Rerun without each fault and setting, to tell which of them each root cause needs.
-        counterfactual::add_triggers(&mut run, self.scenario(), &self.plan, &self.choices);
+        counterfactual::add_triggers(&mut run, executed, &self.plan, &self.choices);
 
         run.fix = LazyFix::new(self.scenario(), self.lock, &self.choices, &run.history, &run.report);
         let execution = match self.choices {
@@ -85,6 +107,10 @@ impl<'a> PreparedRun<'a> {
             run.assumptions = super::assumptions::relied_on(self.scenario(), self.lock, &run.history, &stated);
         }
         run.assumptions.extend(super::assumptions::library_wait(self.scenario(), self.lock, &run.report));
+        run.assumptions.extend(self.shortened.as_ref().map(|shortened| {
+            let (used, stated) = (shortened.lock.retry, self.scenario().lock.retry);
+            tr!("clients retry every {used}, not every {stated}, to keep the run short", used, stated)
+        }));
         run.expectation = check_expectation(self.loaded.expectation(self.lock), &run);
         self.loaded.result(self.lock, RunStatus::Checked(Box::new(run)))
     }

@@ -76,10 +76,8 @@ impl<'a> Trials<'a> {
     pub fn new(current: &'a Design, goal: &'a Goal, failures: &'a mut dyn Failures) -> Result<Trials<'a>, NoFix> {
         let before = TrialRun::new(current, &current.scenario).ok_or(NoFix::NotReproduced)?;
         let (is_own_run_failure, count) = (goal.is_open_in(&before), failures.kinds().len());
-        match count {
-            0 if before.is_cut_off => return Err(NoFix::OutOfBudget),
-            0 if !is_own_run_failure => return Err(NoFix::NotReproduced),
-            _ => {}
+        if count == 0 && !is_own_run_failure {
+            return Err(if before.is_cut_off { NoFix::OutOfBudget } else { NoFix::NotReproduced });
         }
         let mut tests = BTreeSet::from(Variation::OF_ANY_DESIGN.map(|variation| Test { variation, failure: None }));
         for failure in (0..count).map(Some).chain(is_own_run_failure.then_some(None)) {

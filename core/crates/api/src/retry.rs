@@ -1,14 +1,14 @@
-//! Lengthens the retry delay in a search if the lease is very long, to keep the number of states small.
+//! Lengthens the retry delay if the lease is very long, to keep a search or a run small.
 //!
 //! A client that polls every 100 ms tries 72,000 times in two hours, and each attempt is several states in every run.
-//! The search then uses a longer retry delay, and its report says so.
+//! A longer retry delay is then used, and the report says so.
 
 use std::sync::Arc;
 
-use locklab_history::EndReason;
 use locklab_history::choices::Choices;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
+use locklab_history::{EndReason, EventKind, History};
 use locklab_locks::LockSpec;
 use locklab_scenario::{Fault, FaultTime, Milestone, Scenario, Trigger};
 use locklab_simulator::planner::faults;
@@ -17,17 +17,35 @@ use locklab_simulator::{Plan, Repetition, simulate_once};
 /// The most steps that waiting out one lease may take: about 10,000 attempts.
 const MAX_STEPS_PER_LEASE: u64 = 30_000;
 
-/// The number of attempts per lease with the longer delay. The default TTL and retry delay have the same ratio.
-const ATTEMPTS_PER_LEASE: u64 = 100;
+/// The number of attempts per lease in a search. The default TTL and retry delay have the same ratio.
+const ATTEMPTS_IN_SEARCH: u64 = 100;
+
+/// The number of attempts per lease in a run. The longer delay then adds less to a wait than rounding hides.
+const ATTEMPTS_IN_RUN: u64 = 2_000;
 
 /// The longest retry delay that a scenario can have.
 const MAX_RETRY: Span = Span::from_secs(3_600);
 
-/// Returns the scenario with a longer retry delay, or `None` if its own is long enough.
-pub(super) fn with_longer_retry(scenario: &Scenario, lock: &LockSpec) -> Option<Scenario> {
+/// Returns the scenario with a longer retry delay for a search, or `None` if its own is long enough.
+pub(crate) fn for_search(scenario: &Scenario, lock: &LockSpec) -> Option<Scenario> {
     let lease = Plan::new(scenario, lock).ok()?.header.ttl?;
-    let retry = Span::from_millis(lease.as_millis() / ATTEMPTS_PER_LEASE).min(MAX_RETRY);
-    if retry <= scenario.lock.retry || !polls_too_often(scenario, lock, lease) {
+    with_attempts(scenario, lease, ATTEMPTS_IN_SEARCH).filter(|_| polls_too_often(scenario, lock, lease))
+}
+
+/// Returns the scenario with a longer retry delay, if retries have filled its `history` up to the limit on steps.
+pub(crate) fn for_run(scenario: &Scenario, history: &History) -> Option<Scenario> {
+    with_attempts(scenario, history.header.ttl?, ATTEMPTS_IN_RUN).filter(|_| is_filled_by_retries(history))
+}
+
+fn is_filled_by_retries(history: &History) -> bool {
+    history.events.last().is_some_and(|last| last.kind == EventKind::End(EndReason::EventLimit))
+        && Repetition::of(history) == Repetition::Retries
+}
+
+/// Returns the scenario with this number of `attempts` per lease, unless it has fewer already.
+fn with_attempts(scenario: &Scenario, lease: Span, attempts: u64) -> Option<Scenario> {
+    let retry = Span::from_millis(lease.as_millis() / attempts).min(MAX_RETRY);
+    if retry <= scenario.lock.retry {
         return None;
     }
     let mut changed = scenario.clone();
@@ -52,5 +70,5 @@ fn polls_too_often(scenario: &Scenario, lock: &LockSpec, lease: Span) -> bool {
     }
     let run = Plan::new(&probe, lock)
         .and_then(|plan| simulate_once(Arc::new(plan), Choices::defaults(), MAX_STEPS_PER_LEASE));
-    run.is_ok_and(|(run, _)| run.end == EndReason::EventLimit && Repetition::of(&run.history) == Repetition::Retries)
+    run.is_ok_and(|(run, _)| is_filled_by_retries(&run.history))
 }
