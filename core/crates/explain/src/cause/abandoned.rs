@@ -43,12 +43,12 @@ impl<'a> Analysis<'_, 'a> {
         let mut violations = self.report.verdict(Property::NoLockLeftBehind).violations().iter();
         let violation = violations.find(|it| trace.lease_of(it).is_some_and(|other| other.start == lease.start))?;
         let reason = match violation.manner? {
-            Manner::Pooled => tr!("The lock belongs to a database session, which the pooler kept open."),
+            Manner::Pooled => tr!("The lock belonged to a database session, which the pooler kept open."),
             Manner::RenewedAfterWork if term.by == Some(lease.holder) => {
-                tr!("Its watchdog goes on renewing the lease, so it never expires.")
+                tr!("Its watchdog went on renewing the lease, so it did not expire.")
             }
             Manner::SkippedRuns(_) => tr!(
-                "Its lease lasts {ttl}, and a run is due every {period}.",
+                "Its lease was for {ttl}, and a run was due every {period}.",
                 ttl = trace.term_length(term)?,
                 period = period_of_blocked_client(trace, lease, violation.event)?
             ),
@@ -103,14 +103,14 @@ fn describe<'a>(trace: &Trace<'a>, lease: &Lease, departure: &Departure) -> Trac
         Some(at) if !was_kept_alive => Statement::new(
             tr!("{ending}, and its lease, valid until {at}, kept other attempts out.", ending = ending.exact, at),
             tr!(
-                "{ending}, so the lock stayed taken. Its lease lasts {ttl}.",
+                "{ending}, so the lock stayed taken, with a lease of {ttl}.",
                 ending = ending.plain,
                 ttl = trace.term_length(term).unwrap_or_default()
             ),
         ),
         // The lease of a server that is down has no expiry either.
         None if lease.terms.iter().all(|term| term.expires_at.is_none()) => {
-            ending.map(|ending| tr!("{ending}, and the lock has no TTL.", ending))
+            ending.map(|ending| tr!("{ending}, and the lock had no TTL.", ending))
         }
         Some(_) | None => ending.map(|ending| tr!("{ending}, and its lease stayed in place.", ending)),
     };

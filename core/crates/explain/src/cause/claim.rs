@@ -22,12 +22,12 @@ pub fn left_behind<'a>(trace: &Trace<'a>, report: &Report) -> Option<TracedCause
         trace.accepted_before(NEVER).find(|request| request.effect.id.is_some_and(|id| id.operation == run))?;
     let summary = Statement::new(
         tr!(
-            "{name} claimed the job at {at} and never went on, and the claim keeps all others out.",
+            "{name} claimed the job at {at} and never went on, and its claim stayed.",
             name = trace.name(request.effect.client),
             at = trace.time(request.position)
         ),
         tr!(
-            "{name} claimed the job and never went on. Its claim keeps all others out.",
+            "{name} claimed the job and never went on, and its claim stayed.",
             name = trace.name(request.effect.client)
         ),
     );

@@ -274,7 +274,7 @@ fn why_unserialized(trace: &Trace, write: &Effect, rival: &Effect) -> Option<Tex
     if own.lock != other.lock {
         Some(lock_gap::different_keys(trace, own, other))
     } else if own.mode == Mode::Shared || (is_semaphore && were_concurrent) {
-        Some(tr!("the lock admits both at once"))
+        Some(tr!("the lock let both in together"))
     } else {
         None
     }

@@ -80,7 +80,7 @@ pub fn explain_refused_call<'a>(trace: &Trace<'a>, violation: &Violation) -> Opt
         Some((position, describe_obstacle(trace, client, kind).filter(|_| is_own)?))
     })?;
     let claim = if violation.event < position {
-        tr!("{name} made the call first. Then {reason}, and a call cannot be taken back.", name, reason)
+        tr!("{name} made the call first. Then {reason}.", name, reason)
     } else {
         tr!("The call took effect although {reason}.", reason)
     };
@@ -110,14 +110,14 @@ pub fn explain_excess_calls<'a>(trace: &Trace<'a>, excess: &ExcessCalls) -> Opti
         }
         (_, None) => tr!("{name} made the call, but had not updated {cell} when the run ended.", name, cell),
     };
-    let sequel = match others.last().and_then(accepted).map(|other| other.effect.client) {
+    let story = match others.last().and_then(accepted).map(|other| other.effect.client) {
         Some(other) if other != call.effect.client => {
-            tr!("A call cannot be taken back, and {other} made one too.", other = trace.name(other))
+            join(&uncounted, &tr!("{other} made a call too.", other = trace.name(other)))
         }
-        Some(_) => tr!("A call cannot be taken back, and {name} made another.", name),
-        None => tr!("A call cannot be taken back."),
+        Some(_) => join(&uncounted, &tr!("{name} also made another call.", name)),
+        None => uncounted,
     };
-    Some(CauseKind::EarlyCall.at(call.position, join(&uncounted, &sequel)))
+    Some(CauseKind::EarlyCall.at(call.position, story))
 }
 
 /// Explains the `repeat` of a job by a client that did look for its record, which the `first` client never wrote.

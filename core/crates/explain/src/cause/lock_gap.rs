@@ -37,7 +37,7 @@ fn missing_check(trace: &Trace, first: Request, repeat: Request) -> Option<Text>
     let clock = repetition::slow_clock(trace, [earlier.client, later.client], earlier.left..later.entered);
     let gap = (!has_looked).then(|| {
         tr!(
-            "A lock only keeps runs from overlapping: {name} got it afterwards, and did not check under it whether the job was done.",
+            "{name} got the lock afterwards, and did not check whether the job was done.",
             name = trace.name(later.client)
         )
     });
@@ -53,7 +53,7 @@ pub fn useless_row_lock(trace: &Trace, update: Request) -> Option<Text> {
         .filter_map(|(_, event)| if let ClientEvent::Step { step } = event { Some(*step) } else { None });
     let ClientStep::Read { for_update: true, .. } = steps.next()? else { return None };
     if trace.header.resource_of(read.effect.cell).kind.inserts_rows() {
-        return Some(tr!("`FOR UPDATE` did not help, because it cannot lock a row that does not exist yet."));
+        return Some(tr!("`FOR UPDATE` did not help, because the row did not exist yet."));
     }
     let mut until_update = trace.client_events(read.effect.client, read.position..trace.sent(update)?);
     if until_update.any(|(_, event)| *event == ClientEvent::Step { step: ClientStep::Commit }) {

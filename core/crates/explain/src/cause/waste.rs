@@ -106,7 +106,7 @@ fn why_repeated(trace: &Trace, first: WorkResult, repeat: WorkResult) -> Text {
     }
     let were_concurrent = one.entered < other.left && other.entered < one.left;
     if were_concurrent || (one.mode, other.mode) == (Mode::Shared, Mode::Shared) {
-        return tr!("the lock admits both at once");
+        return tr!("the lock let both in together");
     }
     let later = if one.entered < other.entered { other } else { one };
     let name = trace.name(later.client);

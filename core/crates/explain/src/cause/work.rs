@@ -121,7 +121,7 @@ fn why_not_excluded(trace: &Trace, parts: &[Part; 2]) -> Option<Text> {
     } else if common_holds(parts).next().is_none() {
         Some(lock_gap::different_keys(trace, parts[0].holds[0], parts[1].holds[0]))
     } else if exclusive_holds(trace, parts).is_none() {
-        Some(tr!("the lock admits both at once"))
+        Some(tr!("the lock let both in together"))
     } else {
         None
     }

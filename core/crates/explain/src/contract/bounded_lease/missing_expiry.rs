@@ -60,7 +60,7 @@ pub(super) fn check<'a>(trace: &Trace<'a>, lease: &Lease, later: &[Term], call: 
                 name,
                 operation
             );
-            let plain = tr!("The lock has no TTL, so it stays until {name} unlocks it.", name);
+            let plain = tr!("{name} set the lock without a TTL.", name);
             let is_first_term = later.len() + 1 == lease.terms.len();
             let claim = if is_first_term { Statement::new(claim, plain) } else { claim.into() };
             let finding = CauseKind::NoExpiry.at_call(call, claim);

@@ -81,7 +81,7 @@ pub(super) fn expired_at_once<'a>(trace: &Trace<'a>, call: Call<'a>) -> Option<T
         return None;
     }
     let claim = tr!(
-        "{name}'s `{command}` deleted the lock at once, as a TTL of 0 or an expiry in the past does, so anyone could take it.",
+        "{name}'s `{command}` deleted the lock at once, so anyone could take it.",
         name = trace.name(call.client),
         command = trace.command(&call)
     );
