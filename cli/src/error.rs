@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use locklab_core::api;
 use locklab_core::catalog::CatalogEntry;
+use locklab_core::checker::RunVerdict;
 use locklab_core::i18n::Text;
 use locklab_core::scenario::FileErrors;
 use locklab_core::tr;
@@ -14,9 +15,9 @@ use locklab_core::tr;
 pub enum Exit {
     /// Exit code 0.
     Success,
-    /// Exit code 1: a run failed, or a search did not confirm its properties.
+    /// Exit code 1: a run or a search has a failing verdict, or a review has a finding.
     Failure,
-    /// Exit code 3: there is no answer, as when a limit or a signal stops a command before it has found a failure.
+    /// Exit code 3: a run was not judged, or a limit or a signal stopped a command before it had found a failure.
     NoResult,
 }
 
@@ -29,6 +30,15 @@ impl Exit {
     /// Returns the status of a command that `--timeout`, another limit or a signal has stopped. It is never `Success`.
     pub fn after_stop(has_found_failure: bool) -> Exit {
         if has_found_failure { Exit::Failure } else { Exit::NoResult }
+    }
+}
+
+impl From<RunVerdict> for Exit {
+    fn from(verdict: RunVerdict) -> Exit {
+        match verdict {
+            RunVerdict::NotJudged => Exit::NoResult,
+            verdict => Exit::success_if(!verdict.is_failure()),
+        }
     }
 }
 

@@ -8,14 +8,14 @@ pub fn json(value: &impl Serialize) -> String {
 }
 
 /// Serializes a report as a JSON object that starts with the format version.
-pub fn versioned_json(report: &impl Serialize) -> String {
+pub fn versioned_json(version: u32, report: &impl Serialize) -> String {
     #[derive(Serialize)]
     struct Versioned<T> {
         version: u32,
         #[serde(flatten)]
         report: T,
     }
-    json(&Versioned { version: 1, report })
+    json(&Versioned { version, report })
 }
 
 /// Serializes records as CSV. For structs, the field names become the header.

@@ -97,7 +97,7 @@ fn sentinels_ignore_a_forged_hello_message() {
     // With this setting, the run follows real time, in which a Sentinel would connect to its new peer.
     let output = run(&SENTINEL.replace("down_after = '1s'", "min_replicas_to_write = 1"), &hello, &[]);
     // The message has no subscriber, so the fault has no effect.
-    assert!(output.stdout.starts_with("Not fully tested: fault 1 had no effect"), "{}{}", output.stdout, output.stderr);
+    assert!(output.stdout.starts_with("Not judged: the operator"), "{}{}", output.stdout, output.stderr);
     bystander.assert_untouched();
 }
 

@@ -38,13 +38,13 @@ fn inapplicable_runs_are_skipped_and_counted() {
         assert!(lines_for(files[0]).iter().any(|line| line.contains("Not applicable: ")), "{}", output.stdout);
         let marks: String = lines_for(files[1]).iter().filter_map(|line| line.chars().next()).collect();
         assert_eq!(marks, "✗", "{}", output.stdout);
-        assert!(output.stdout.contains("not applicable). Expectations: "), "{}", output.stdout);
+        assert!(output.stdout.contains("(not applicable: 1). Expectations: "), "{}", output.stdout);
     }
 }
 
 #[test]
 fn replay_code_works_live_with_either_clock() {
-    let simulated = locklab(&["run", GC_PAUSE, "--lock", "token-lua"]).stdout;
+    let simulated = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "-v"]).stdout;
     let code = simulated.split_once("locklab replay ").unwrap().1.split_whitespace().next().unwrap();
     for (flags, clock) in [("", "data store and clock."), (" --time-scale 5", "at 5x speed.")] {
         let command = format!("replay {code} --live{flags}");

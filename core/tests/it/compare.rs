@@ -165,10 +165,10 @@ fn the_first_line_follows_from_the_results_and_names_no_winner() {
     };
     assert_eq!(
         first_line(&["v3", "v4", "none+atomic"], FailureMode::LongWork),
-        "Both locks alone corrupted data; with an atomic conditional update, no test did"
+        "Both locks alone corrupted data; an atomic conditional update kept it intact"
     );
-    assert_eq!(first_line(&["v4", "v5"], FailureMode::LongWork), "token-lua corrupted data");
-    assert_eq!(first_line(&["v4", "etcd+fencing"], FailureMode::LongWork), "token-lua corrupted data");
+    assert_eq!(first_line(&["v4", "v5"], FailureMode::LongWork), "v4 Lua release corrupted data");
+    assert_eq!(first_line(&["v4", "etcd+fencing"], FailureMode::LongWork), "v4 Lua release corrupted data");
     assert!(first_line(&["none", "v4"], FailureMode::CrashHolding).starts_with("Tests without a lock corrupted data"));
     assert_eq!(
         first_line(&["fenced+fencing"], FailureMode::LongWork),

@@ -134,7 +134,7 @@ fn a_crash_between_two_effects_needs_redelivery_and_keys() {
         let finding = TestBed::new(system(settings)).unwrap().evaluate(Condition::Mode(FailureMode::CrashHolding));
         assert_eq!(finding.result.verdict, expected, "{settings}");
         let replayed = api::run(&RunSpec::from(&finding.worst_run.unwrap().scenario)).unwrap().verdict();
-        assert_eq!(replayed == Some(RunVerdict::HalfDone), expected == CellVerdict::HalfDone, "{settings}");
+        assert_eq!(replayed == Some(RunVerdict::WorkNotDone), expected == CellVerdict::HalfDone, "{settings}");
     }
 }
 
@@ -183,7 +183,7 @@ fn a_lease_that_ends_during_a_reentrant_acquire_is_no_deadlock() {
 fn a_waiter_that_crashes_as_its_statement_blocks_gets_the_lock_after_a_restart() {
     let scenario =
         scenario("lock.kind=for-update ; fault=[{crash='B',at='B.acquire-executed #2',restart_after='100ms'}]");
-    assert_eq!(api::run(&RunSpec::from(&scenario)).unwrap().verdict(), Some(RunVerdict::NoViolations));
+    assert_eq!(api::run(&RunSpec::from(&scenario)).unwrap().verdict(), Some(RunVerdict::NoDamage));
 }
 
 #[test]

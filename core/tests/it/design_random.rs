@@ -1,6 +1,6 @@
 //! Attacks the advice for random designs with unlike clients, by ordinary runs that share no code with the review.
 
-use locklab_core::checker::{Ending, check};
+use locklab_core::checker::{Harm, check};
 use locklab_core::choices::Choices;
 use locklab_core::compare::FailureMode;
 use locklab_core::history::ClientStep;
@@ -120,8 +120,9 @@ fn harmful_run(design: &Scenario, faults: &'static [(FailureMode, &str)], runner
         ];
         let text = settings.iter().fold(text.clone(), |text, setting| set(&text, setting).unwrap());
         let run = locklab_core::simulator::run(&Scenario::parse("attack", &text).unwrap(), &lock, Choices::defaults());
-        let ending = check(&run.unwrap().history).ending();
-        matches!(ending, Ending::DataCorrupted | Ending::HalfDone | Ending::RunsMissed | Ending::Blocked)
-            .then_some(text)
+        let history = run.unwrap().history;
+        let is_serious =
+            |harm: &Harm| matches!(harm, Harm::Damage(_) | Harm::HalfDone(_) | Harm::MissedRun | Harm::Stuck);
+        check(&history).harms(&history.header).iter().any(is_serious).then_some(text)
     })
 }

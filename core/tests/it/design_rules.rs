@@ -26,7 +26,7 @@ fn edits(report: &DesignReport) -> String {
 fn each_design_gets_only_its_fix_and_is_told_its_cause() {
     for (name, mode, fix, cause) in [
         ("two-keys", Pause, expect!["atomic"], "they held different locks"),
-        ("for-update-without-row", CrashHolding, expect!["lock-parent"], "a row that does not exist yet"),
+        ("for-update-without-row", CrashHolding, expect!["lock-parent"], "the row did not exist yet"),
         ("behind-pooler", CrashHolding, expect!["lock-in-transaction"], "transaction pooling"),
         ("hourly-poller", CrashHolding, expect!["call-key"], "not recorded, because poller-1 crashed"),
         ("pay-before-debit", Pause, expect!["atomic call-last"], "lease expired"),

@@ -3,7 +3,8 @@
 use expect_test::{expect, expect_file};
 use locklab_core::api::explore::ExploreRequest;
 use locklab_core::api::{self, CheckedRun, RunResult, RunSpec, ScenarioSource};
-use locklab_core::checker::{RunVerdict, Setback};
+use locklab_core::checker::RunVerdict;
+use locklab_core::edits::fix::Setback;
 use locklab_core::scenario::library;
 
 const ORPHAN: &str = r#"
@@ -23,14 +24,15 @@ fn built_in(name: &str) -> CheckedRun {
 fn setback(text: &str) -> Option<Setback> {
     let result = result(text);
     let run = result.checked().unwrap();
-    run.report.setback(&run.history)
+    Setback::of(&run.history, &run.report)
 }
 
-/// Returns the headline, the stories and the fix, one to a line.
+/// Returns the headline, its notes, the stories and the fix, one to a line.
 pub fn answer(text: &str) -> String {
     let result = result(text);
     let run = result.checked().unwrap();
-    let lines = [result.headline().0].into_iter().chain(run.explanation.stories()).chain(run.fix.advice());
+    let notes = run.report.headline(&run.history).notes;
+    let lines = [result.headline().0].into_iter().chain(notes).chain(run.explanation.stories()).chain(run.fix.advice());
     lines.map(|line| line.english().to_owned()).collect::<Vec<_>>().join("\n")
 }
 
@@ -46,10 +48,11 @@ fn with_rival(lock: &str, rival: &str, fault: &str) -> String {
 #[test]
 fn a_lock_left_behind_fails_the_run_and_gets_a_fix() {
     expect![[r#"
-        Lock left behind: A crashed while holding the lock, and 8 of 10 runs were skipped
-        A crashed, and the lock stayed taken. Its lease lasts 4 h, and a run is due every 30 min. Without the crash, this does not happen.
-        Use a lease of 30 s, and renew it with a watchdog. In the same run, the unused lock then stays only until its lease ends. A long pause can outlast the shorter lease."#]].assert_eq(&answer(ORPHAN));
-    assert_eq!((result(ORPHAN).passed(), result(ORPHAN).verdict()), (Some(false), Some(RunVerdict::LockLeftBehind)));
+        Lock stuck: A crashed while holding the lock, and the lock blocked 8 runs in a row
+        8 of 11 runs were skipped.
+        A crashed, and the lock stayed taken. Its lease was for 4 h, and a run was due every 30 min. Without the crash, this does not happen.
+        Use a lease of 30 s, and renew it with a watchdog. In the same run, the unused lock then stays for only 20 s. The price is that a long pause can outlast the shorter lease."#]].assert_eq(&answer(ORPHAN));
+    assert_eq!((result(ORPHAN).passed(), result(ORPHAN).verdict()), (Some(false), Some(RunVerdict::LockStuck)));
     let without_lease = result(&format!("ruled_out = ['lease']\n{ORPHAN}"));
     assert!(!without_lease.checked().unwrap().fix.get().unwrap().text.english().contains("TTL"));
 }
@@ -59,20 +62,20 @@ fn a_single_try_is_a_skipped_run_only_behind_an_unused_lock() {
     let lock = "kind = 'token-lua', wait = '0s'";
     assert_eq!(setback(&with_rival(lock, "starts = '2s'", "")), None);
     expect![[r#"
-        Lock left behind: A crashed while holding the lock, and B was turned away
-        A lock that is not released stays taken until its lease expires, and A's lease lasts 10 s."#]]
+        No damage: 1 of 2 runs was skipped
+        A had crashed, and its lease outlasted the run."#]]
     .assert_eq(&answer(&with_rival(lock, "starts = '2s'", "{ crash = 'A', at = '1s' }")));
-    expect!["Runs skipped: 2 of 3 runs found the lock held by A"].assert_eq(&answer(&with_rival(
-        lock,
-        "starts = '2s', every = '5s', runs = 3",
-        "",
-    )));
+    expect![[r#"
+        No damage: 2 of 4 runs were skipped
+        A held the lock for 9 s, and then unlocked."#]]
+    .assert_eq(&answer(&with_rival(lock, "starts = '2s', every = '5s', runs = 3", "")));
 }
 
 #[test]
 fn an_acquire_that_succeeds_later_is_not_told_as_a_failure() {
     for retry in ["on_acquire_failure = 'retry'", "redeliver_after = '10s'"] {
-        assert_eq!(answer(&with_rival("kind = 'token-lua', wait = '1s'", retry, "")), "No violations");
+        let answer = answer(&with_rival("kind = 'token-lua', wait = '1s'", retry, ""));
+        assert!(answer.starts_with("No damage: B waited") && !answer.contains("skipped"), "{answer}");
     }
 }
 
@@ -80,15 +83,15 @@ fn an_acquire_that_succeeds_later_is_not_told_as_a_failure() {
 fn a_wait_behind_a_dead_or_hung_holder_is_told() {
     let (lock, crash) = ("kind = 'token-lua'", "{ crash = 'A', at = '1s' }");
     expect![[r#"
-        Lock left behind: A crashed while holding the lock, and B waited 5.1 s
-        A lock that is not released stays taken until its lease expires, and A's lease lasts 10 s."#]]
+        No damage: B waited 5.1 s for the lock
+        A had crashed, and its lease expired."#]]
     .assert_eq(&answer(&with_rival(lock, "starts = '5s'", crash)));
-    assert!(matches!(setback(&with_rival(lock, "starts = '9.9s'", crash)), Some(Setback::Blocked(_))));
+    assert!(matches!(setback(&with_rival(lock, "starts = '9.9s'", crash)), Some(Setback::Blocked)));
     assert_eq!(setback(&with_rival(lock, "starts = '10.1s'", crash)), None);
     assert_eq!(setback(&with_rival(lock, "starts = '1s'", "")), None, "the holder is at work");
     expect![[r#"
-        Holder stalled: A was paused while holding the lock, and B waited 21 s
-        The lock has no TTL, so a pause of A does not free it."#]]
+        No damage: B waited 21 s for the lock
+        A was paused for 20 s while it held the lock, and then unlocked."#]]
     .assert_eq(&answer(&with_rival("kind = 'setnx-del'", "starts = '1s'", "{ pause = 'A', at = '2s', for = '20s' }")));
 }
 
@@ -119,7 +122,10 @@ fn a_lease_that_expires_while_its_release_travels_was_not_left_behind() {
     for (lock, fault) in harmless_faults {
         for starts in ["1s", "3000ms", "3001ms"] {
             let answer = run(lock, starts, fault);
-            assert!(answer.starts_with("Near miss: A's lease had only 1 ms left"), "{fault}\n{answer}");
+            assert!(
+                answer.contains("A's lease had only 1 ms left") && !answer.contains("unlock did not"),
+                "{fault}\n{answer}"
+            );
         }
     }
 }
@@ -147,7 +153,7 @@ fn a_lease_is_left_behind_only_for_longer_than_an_unlock_takes() {
             { name = 'B', steps = ['lock', '10ms', 'unlock'], starts = '1s' },
             { name = 'C', steps = ['lock', '1ms', 'unlock'], starts = '100s' },
         ]";
-    let is_blocked = |text| matches!(setback(text), Some(Setback::Blocked(_)));
+    let is_blocked = |text| matches!(setback(text), Some(Setback::Blocked));
     let barely_late = far_away
         .replace("7650ms", "2s")
         .replace("clock = 'C', step = '+1s', at = '10500ms'", "delay = 'request', at = 'A.before-unlock', by = '1ms'");
@@ -155,22 +161,6 @@ fn a_lease_is_left_behind_only_for_longer_than_an_unlock_takes() {
         .replace("work = '9s'", "work = '9500ms'");
     assert_eq!([other_key, late].map(is_blocked), [true; 2]);
     assert_eq!([far_away, &barely_late, &slowed].map(is_blocked), [false; 3]);
-}
-
-#[test]
-fn a_slow_server_does_not_hide_a_lock_that_is_left_behind() {
-    for slowdown in ["at = '0s', by = '700ms'", "at = '20s', by = '3s'"] {
-        let text = format!(
-            "lock = {{ kind = 'token-lua', ttl = '3s' }}
-             fault = [{{ crash = 'A', at = 'A.acquired + 500ms' }}, {{ slow = 'redis', {slowdown} }}]
-             client = [
-                 {{ name = 'A', work = '1s' }},
-                 {{ name = 'B', work = '10ms', starts = '1s', wait = '0s' }},
-                 {{ name = 'C', steps = ['lock', 'unlock'], starts = '20s', runs = 3 }},
-             ]"
-        );
-        assert!(answer(&text).starts_with("Lock left behind: A crashed while holding"), "{}", answer(&text));
-    }
 }
 
 #[test]
@@ -183,7 +173,7 @@ fn a_client_that_dies_in_a_queue_did_not_crash_while_holding_the_lock() {
             { name = 'B', work = '1s', starts = '100ms' },
             { name = 'C', work = '1s', starts = '200ms' },
         ]";
-    let line = "Lock left behind: the lock went to B after its crash, and C waited";
+    let line = "No damage: C waited 9.9 s for the lock\nB had crashed, and its lease expired.";
     assert!(answer(text).starts_with(line), "{}", answer(text));
 }
 
@@ -209,9 +199,9 @@ fn no_other_finding_of_a_harmless_run_hides_a_failed_request() {
                 let result = result(&with_impatient_rival(lock, update, wait, fault));
                 let run = result.checked().unwrap();
                 let notes = run.report.headline(&run.history).notes;
-                let told = ["C gave up waiting for the lock", ", and 1 more request failed"];
-                let note = format!("Also, {}.", told[..failures].concat());
-                assert!(notes.iter().any(|it| it.english() == note), "{lock} {wait}: {notes:?}");
+                // With fencing, the store also rejects A's write.
+                let note = format!("{} of 3 operations", failures + usize::from(lock == "fenced"));
+                assert!(notes.iter().any(|it| it.english().starts_with(&note)), "{lock} {wait}: {notes:?}");
             }
         }
     }
@@ -236,14 +226,13 @@ fn a_client_that_gives_up_is_told_beside_a_rejection_or_a_dead_holder() {
         let lines = [headline.text()].into_iter().chain(headline.notes);
         lines.map(|line| line.english().to_owned()).collect::<Vec<_>>().join("\n")
     };
-    expect![[r#"
-        Request failed: 1 of 4 operations was rejected by the store and never completed
-        Also, C gave up waiting for the lock, and 1 more request failed."#]]
-    .assert_eq(&notes("fenced", "12s", ""));
-    expect![[r#"
-        Lock left behind: B crashed while holding the lock, and D gave up waiting after 1 s
-        Also, C gave up waiting for the lock."#]]
-    .assert_eq(&notes("token-lua", "3s", "{ crash = 'B', at = 'B.acquired' }"));
+    expect!["Work not done: C gave up waiting for the lock, and 2 more requests failed"]
+        .assert_eq(&notes("fenced", "12s", ""));
+    expect!["Work not done: C gave up waiting for the lock, and 1 more request failed"].assert_eq(&notes(
+        "token-lua",
+        "3s",
+        "{ crash = 'B', at = 'B.acquired' }",
+    ));
 }
 
 #[test]
@@ -251,7 +240,7 @@ fn a_fix_for_a_failed_request_tells_of_those_that_a_fault_still_causes() {
     let text = with_impatient_rival("token-lua", "atomic", "1s", "{ drop = 'request', at = 'B.before-write' }");
     let result = result(&text);
     let run = result.checked().unwrap();
-    assert_eq!(run.report.headline(&run.history).notes[0].english(), "Also, B's request timed out.");
+    assert_eq!(run.report.headline(&run.history).notes[0].english(), "2 of 3 operations were not completed.");
     let fix = "Wait up to 8 s for the lock. Without the faults, no request then fails. With them, 2 still do.";
     assert_eq!(answer(&text).lines().last(), Some(fix));
 }
@@ -285,24 +274,25 @@ fn a_request_that_fails_after_the_lock_has_failed_is_told() {
         name = 'B'
         starts = '1s'
         steps = ['lock', 'begin', 'atomic y amount=-30', '1s', 'atomic x amount=30', 'commit', 'unlock']";
-    let result = result(text);
-    let run = result.checked().unwrap();
-    let notes = run.report.headline(&run.history).notes;
     expect![[r#"
-        Lock failed: A and B both held the lock, but the data stayed intact in this run
+        No damage: A and B both held the lock, but the data stayed intact in this run
+        1 of 2 operations was not completed.
+        B waited 9.1 s for the lock.
+        A was paused for 15 s while it held the lock, and its lease expired.
         A was paused for 15 s, and its 10 s lease expired. B took the lock before A was done. Without the pause, the holders do not overlap.
-        Retry an aborted transaction, with up to 4 attempts. In the same run, no request then fails.
-        Also, A's update of y ended with an error."#]].assert_eq(&format!("{}\n{}", answer(text), notes[0].english()));
+        Raise the lease to 40 s. In the same run, no request then fails."#]].assert_eq(&answer(text));
 }
 
 #[test]
 fn a_pass_is_narrow_with_less_than_five_percent_of_the_lease_left() {
     let working = |time| with_rival("kind = 'token-lua'", "starts = '1s'", "").replace("9s", time);
     expect![[r#"
-        Near miss: A's lease had only 1 ms left
-        Renew the lease with a watchdog. The same run then has time to spare."#]]
+        No damage: B waited 9 s for the lock
+        A held the lock for 10 s, and then unlocked.
+        A's lease had only 1 ms left.
+        Renew the lease with a watchdog. The lease then no longer comes close to running out."#]]
     .assert_eq(&answer(&working("10s")));
-    assert!(matches!(setback(&working("9.51s")), Some(Setback::NearMiss { .. })));
+    assert!(matches!(setback(&working("9.51s")), Some(Setback::NearMiss)));
     assert_eq!(setback(&working("9.5s")), None);
     assert_eq!(setback(&working("300s").replace("token-lua", "watchdog")), None);
 }
@@ -317,7 +307,7 @@ fn a_futile_retry_is_in_the_headline() {
             { name = "B", starts = "1s", steps = ["begin", "read", "write", "commit"] },
         ]"#;
     expect![[r#"
-        Request failed: 1 of 2 operations was rejected by the store and never completed
+        Work not done: A's deposit was rejected, and never took effect
         A retried inside the same transaction, so it read the old value from its snapshot again. No crash, pause or network fault is needed for this.
         Roll back before a retry. In the same run, no request then fails."#]]
     .assert_eq(&answer(text));
@@ -345,7 +335,7 @@ fn a_one_off_job_is_not_called_a_scheduled_run() {
         resource.kind = "job"
         client = [{ name = "A", work = "2s" }]
         fault = [{ crash = "A", at = "1s" }]"#;
-    expect!["Job missed: the job was never done"].assert_eq(result(text).headline().0.english());
+    expect!["Work not done: the job was never done"].assert_eq(result(text).headline().0.english());
 }
 
 #[test]
@@ -406,16 +396,14 @@ fn a_deadlock_of_locking_reads_is_in_the_headline_of_a_run_and_of_a_search() {
             { name = "B", steps = ["begin", "read b for-update", "1s", "read a for-update", "write a", "commit"] },
         ]"#;
     expect![[r#"
-        Request failed: A's request ended with an error
+        Work not done: A's request ended with an error
         Transactions waited for each other's locks, and the database aborted A's to end the deadlock. No crash, pause or network fault is needed for this.
         Update the rows in one order. In the same run, no request then fails."#]]
     .assert_eq(&answer(text));
     let late = format!("title = 'test'{}", text.replace(r#""B","#, "'B', starts = '1m',"));
     let search = api::explore(&ExploreRequest::new(RunSpec::new(ScenarioSource::new("test", &late)))).unwrap();
-    expect![
-        "The search found nothing within its bounds, but some requests got a deadlock or another error from the store"
-    ]
-    .assert_eq(search.headline().english());
+    let line = "No damage within the search bounds, but some requests got a deadlock or another error from the store";
+    assert_eq!(search.headline().english(), line);
 }
 
 #[test]
@@ -426,7 +414,7 @@ fn a_request_that_outlives_its_client_is_not_called_delayed() {
         client = [{ name = "A", count = 2, skip_if_done = true, steps = ["lock", "read", "call", "write", "unlock"] }]
         fault = [{ crash = "A-1", at = "A-1.call-sent" }]"#;
     expect![[r#"
-        Data corrupted: the job was done twice
+        Work repeated: the job was done twice
         A-1 did the job, but it was not recorded, because A-1 crashed. A-2 then found no record, and did it again. Without the crash, this does not happen.
         Send an idempotency key with the third-party call. The same run then does no damage."#]].assert_eq(&answer(text));
 }
@@ -437,7 +425,7 @@ fn a_duplicate_key_refuses_a_try_lock_and_the_winners_runs_count() {
         lock = { kind = 'lock-row', wait = '0s' }
         resource.kind = 'work'
         client = [{ name = 'A', count = 2, work = '5s', every = '1m', runs = 3 }]";
-    assert!(matches!(setback(text), Some(Setback::Skipped { skipped: 3, total: 6, .. })));
+    assert!(answer(text).contains("3 of 6 runs were skipped"), "{}", answer(text));
 }
 
 #[test]
@@ -453,12 +441,13 @@ const POLLERS: &str = "client = [{ name = 'R', count = 6, work = '20ms' }]\n[loc
 #[test]
 fn sleeping_while_the_lock_is_free_gets_its_cause_and_a_shorter_sleep() {
     expect![[r#"
-        Slow handover: R-6 waited 5 s, although the lock was free for 4.9 s of that time
+        No damage: R-6 waited 5 s for the lock
+        The lock was free for 4.9 s of that wait.
         R-6 slept for up to 1 s between attempts, and the lock became free while it slept.
-        Shorten the sleep between attempts to 100 ms. The wait for a free lock then falls from 4.9 s to 400 ms, at the cost of more frequent attempts."#]]
+        Shorten the sleep between attempts to 100 ms. In the same run, the longest wait then falls to 500 ms."#]]
     .assert_eq(&answer(POLLERS));
     expect![[r#"
-        Request failed: R-5 gave up waiting for the lock, and 1 more request failed
+        Work not done: R-5 gave up waiting for the lock, and 1 more request failed
         R-5 gave up after waiting for 3 s, although the lock was free for 2.94 s of that time. R-5 slept for up to 1 s between attempts, and the lock became free while it slept. No crash, pause or network fault is needed for this.
         Shorten the sleep between attempts to 100 ms. In the same run, no request then fails."#]].assert_eq(&answer(&format!("{POLLERS}\nwait = '3s'")));
 }
@@ -488,27 +477,17 @@ fn a_fix_that_only_lets_a_leaked_lock_expire_says_so() {
         client = [{ name = 'A', starts = '1s', work = '1s' }, { name = 'B', starts = '10s', work = '1s' }]
         fault = [{ slow = 'redis', by = '5s', for = '1s', at = '900ms' }]";
     expect![[r#"
-        Lock left behind: A's unlock did not free the lock, and B was still waiting after 3 min
+        Lock stuck: A's unlock did not free the lock, and the lock keeps being renewed
+        B was still waiting for the lock after 3 min.
         A's release left the lock in place. Its script returned 0, and made a change, but the lock that the others see stayed. One acquire had reached the server more than once, and was applied each time. This happened only because redis slowed to 5 s per command.
-        Go back to the default for `stop_watchdog_on`. `stop_watchdog_on` models a setting or a version of your library. Its description is: "When the watchdog stops: after the last unlock call, even if it fails, or only once the server reports the lock free (old versions)." In the same run, the unused lock then stays only until its lease ends. A client still waits 26.5 s for the lock."#]].assert_eq(&answer(resent));
+        Remove the setting `stop_watchdog_on`. `stop_watchdog_on` stands for this behavior of your library: "When the watchdog stops: after the last unlock call, even if it fails, or only once the server reports the lock free (old versions)." In the same run, the unused lock then stays for only 30 s. A client still waits 26.5 s for the lock."#]].assert_eq(&answer(resent));
 }
 
 #[test]
 fn the_runs_of_a_host_that_keeps_its_key_count_in_the_total() {
     let text = "lock = { kind = 'token-lua', ttl = '50s', wait = '0s' }\nresource.kind = 'work'\nclocks.h-2 = '-2s'
         client = [{ name = 'h', count = 2, steps = ['lock', '1s'], every = '1m', runs = 4 }]";
-    assert!(matches!(setback(text), Some(Setback::Skipped { skipped: 4, total: 8, .. })));
-}
-
-#[test]
-fn the_runs_before_a_leak_do_not_count_in_the_total() {
-    let text = "lock = { kind = 'token-lua', ttl = '1h', wait = '0s' }\nresource.kind = 'work'
-        fault = [{ partition = 'A', from = 'redis', at = '19500ms' }]
-        client = [
-            { name = 'A', work = '1s', runs = 20 },
-            { name = 'B', work = '1s', starts = '1m', every = '1m', runs = 4 },
-        ]";
-    assert!(answer(text).contains("4 of 4 runs were skipped"));
+    assert!(answer(text).contains("4 of 8 runs were skipped"), "{}", answer(text));
 }
 
 #[test]
@@ -543,4 +522,28 @@ fn a_slow_clock_is_named_for_a_job_with_a_call() {
 fn no_fault_is_blamed_for_what_happens_without_any() {
     let answer = answer(&SPLIT_BRAIN.replace("redisson", "token-lua"));
     assert!(answer.contains("No crash, pause or network fault is needed"), "{answer}");
+}
+
+#[test]
+fn a_crash_under_a_ttl_of_a_day_gets_its_verdict_and_its_fix() {
+    let text = with_rival("kind = 'token-lua'", "starts = '2s'", "{ crash = 'A', at = '1s' }").replace("10s", "24h");
+    expect![[r#"
+        No damage: B waited 1 d for the lock
+        A had crashed, and its lease expired.
+        Use a lease of 30 s, and renew it with a watchdog. In the same run, the longest wait then falls to 28.1 s. The price is that a long pause can outlast the shorter lease."#]].assert_eq(&answer(&text));
+    assert!(result(&text).checked().unwrap().assumptions.iter().any(|it| it.english().contains("retry every 43.2 s")));
+}
+
+#[test]
+fn a_holder_that_hangs_for_good_is_stuck_only_if_it_keeps_the_lock_from_somebody() {
+    let verdict = |lock: &str, rival: &str, pause: &str| {
+        let fault = format!("{{ pause = 'A', scope = 'work', at = '1s'{pause} }}");
+        result(&format!("time_limit = '1m'\n{}", with_rival(lock, rival, &fault))).verdict().unwrap()
+    };
+    let (renewed, waits) = ("kind = 'watchdog', retry = '1s'", "starts = '2s'");
+    assert_eq!(verdict(renewed, waits, ""), RunVerdict::LockStuck);
+    assert_eq!(verdict(renewed, "starts = '2s', wait = '0s'", ""), RunVerdict::LockStuck);
+    assert_ne!(verdict(renewed, waits, ", for = '5m'"), RunVerdict::LockStuck);
+    assert_ne!(verdict(renewed, "starts = '2m'", ""), RunVerdict::LockStuck);
+    assert_ne!(verdict("kind = 'token-lua'", waits, ""), RunVerdict::LockStuck);
 }

@@ -147,6 +147,8 @@ fn all_events() -> History {
         at: "A.renewed #3 + 1s".into(),
         triggered: false,
         stopped_target: None,
+        finished_target: None,
+        name: None,
     });
     run.event(EventKind::End(EndReason::TimeLimit)).event(EventKind::End(EndReason::EventLimit));
     run.finish()

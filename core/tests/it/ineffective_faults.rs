@@ -55,10 +55,10 @@ fn reasons(faults: &str) -> Vec<String> {
 #[test]
 fn untriggered_fault_is_reported() {
     let pause = |at: &str| format!(r#"{{ pause = "A", at = "{at}", for = "15s" }}"#);
-    assert_eq!(reasons(&pause("A.renewed")), [r#"fault 1 was not injected: "A.renewed" was never reached"#]);
+    assert_eq!(reasons(&pause("A.renewed")), [r#"A's pause never came, because the run did not reach "A.renewed""#]);
     assert_eq!(
         reasons(&pause("A.acquired #2 + 1s")),
-        [r#"fault 1 was not injected: "A.acquired #2 + 1s" was never reached"#]
+        [r#"A's pause never came, because the run did not reach "A.acquired #2 + 1s""#]
     );
     assert_eq!(reasons(&pause("A.acquired")), [""; 0]);
 }
@@ -84,9 +84,10 @@ fn client_can_be_paused_in_its_second_run() {
 #[test]
 fn fault_without_a_target_is_reported() {
     let pause_after_crash = r#"{ crash = "A", at = "2s" }, { pause = "A", at = "B.acquired", for = "1s" }"#;
-    assert_eq!(reasons(pause_after_crash), [r#"fault 2 had no effect: A was not running at "B.acquired""#]);
+    assert_eq!(reasons(pause_after_crash), ["A's pause came while A was not running"]);
     let no_message = r#"{ drop = "request", client = "A", at = "A.finished" }"#;
-    assert_eq!(reasons(no_message), [r#"fault 1 had no effect: it found nothing to change at "A.finished""#]);
+    assert_eq!(reasons(no_message), [r#"A's lost message at "A.finished" had no effect"#]);
+    assert_eq!(reasons(r#"{ pause = "A", at = "1m", for = "1s" }"#), ["A's pause came after A had finished"]);
 }
 
 #[test]
@@ -117,11 +118,9 @@ fn ineffective_fault_fails_the_run_unless_expected() {
     let (report, differences) = run_with_faults(pause, "");
     assert!(report.violated().next().is_none());
     let history = support::run(&scenario(pause, ""), "token-lua").history;
-    assert_eq!(report.headline(&history).text().english(), "Not fully tested: fault 1 had no effect");
-    let explanation = locklab_core::explain::explain(&history, &report).texts();
-    assert!(
-        explanation.iter().any(|sentence| sentence.english().contains("fault 1 was not injected")),
-        "{explanation:?}"
+    assert_eq!(
+        report.headline(&history).text().english(),
+        r#"Not judged: A's pause never came, because the run did not reach "A.renewed""#
     );
     assert_eq!(differences.len(), 1, "{differences:?}");
     assert!(differences[0].starts_with("fault 1 had no effect; if this is intended"), "{differences:?}");
@@ -143,7 +142,8 @@ fn a_fault_of_a_dead_target_is_valid_and_has_no_effect() {
         ("redis", "command = 'DEL lock'"),
     ] {
         let faults = format!("{{ {fault}, at = '3s' }}, {{ crash = '{target}', at = '2s', restart_after = '5s' }}");
-        assert_eq!(reasons(&faults), [format!(r#"fault 1 had no effect: {target} was not running at "3s""#)]);
+        let [reason] = &reasons(&faults)[..] else { panic!("{faults}") };
+        assert!(reason.ends_with(&format!(" came while {target} was not running")), "{reason}");
     }
 }
 

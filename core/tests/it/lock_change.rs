@@ -19,7 +19,7 @@ fn spec(lock: &str, lines: &[&str]) -> RunSpec {
 
 fn untested_faults(spec: &RunSpec) -> Vec<u32> {
     let result = api::run(spec).unwrap();
-    assert_eq!(result.verdict(), Some(RunVerdict::NoViolations));
+    assert_eq!(result.verdict(), Some(RunVerdict::NotJudged));
     assert_eq!((result.passed(), result.mark()), (Some(false), ResultMark::Unknown));
     let run = result.checked().unwrap();
     let saved = History::from_jsonl(&run.history.to_jsonl()).unwrap();
@@ -31,7 +31,8 @@ fn untested_faults(spec: &RunSpec) -> Vec<u32> {
 fn a_run_and_a_review_make_the_same_of_a_failover() {
     let source = ScenarioSource::built_in("failover/before-replication").unwrap();
     for (lock, server, change) in [("etcd", "etcd", FaultChange::Election), ("redlock", "node-1", FaultChange::Crash)] {
-        let moved = Adaptation::FaultMoved { fault: 1, servers: vec![server.to_owned()], change, count: 1 };
+        let noun = locklab_core::scenario::FaultType::Failover.noun();
+        let moved = Adaptation::FaultMoved { fault: 1, noun, servers: vec![server.to_owned()], change, count: 1 };
         let result = api::run(&RunSpec { lock: Some(lock.to_owned()), ..RunSpec::new(source.clone()) }).unwrap();
         assert!(result.checked().expect(lock).adaptations.contains(&moved), "{lock}");
         assert!(source.parse().unwrap().change_lock(find_lock(lock).unwrap(), LockSetup::Usual).contains(&moved));

@@ -2,7 +2,7 @@
 
 use locklab_core::Language;
 use locklab_core::api::{self, CheckedRun, RunResult, RunSpec, ScenarioSource};
-use locklab_core::checker::{Property, RunVerdict};
+use locklab_core::checker::Property;
 use locklab_core::design_review::DesignCode;
 use locklab_core::edits::{Design, Edit};
 use locklab_core::history::{Access, Event, EventKind, Guard, Outcome};
@@ -60,9 +60,9 @@ fn only_the_teaching_lock_brings_a_check_of_its_tokens() {
         let silent = run(&lock.name, &[TWO_CLIENTS, LONG_PAUSE]);
         let is_teaching_lock = &*lock.name == "fenced";
         assert_eq!(silent.history.header.resources[0].guard == Guard::Fencing, is_teaching_lock, "{}", lock.name);
-        assert_eq!(silent.report.run_verdict == RunVerdict::DataSafe, is_teaching_lock, "{}", lock.name);
+        assert_eq!(silent.report.data_survived, is_teaching_lock, "{}", lock.name);
         let stated = run(&lock.name, &["resource.guard = 'fencing'", TWO_CLIENTS, LONG_PAUSE]);
-        assert_eq!(stated.report.run_verdict, RunVerdict::DataSafe, "{}", lock.name);
+        assert!(stated.report.data_survived, "{}", lock.name);
     }
 }
 
@@ -259,7 +259,7 @@ const SCHEDULED_JOB: &str = include_str!("data/shedlock-waits.toml");
 #[test]
 fn an_unstated_wait_is_that_of_the_lock_that_runs() {
     let skipped = report(SCHEDULED_JOB, None);
-    assert!(skipped.contains("No violations") && skipped.contains("gives up at once"), "{skipped}");
+    assert!(skipped.contains("No damage") && skipped.contains("gives up at once"), "{skipped}");
     let repeated = report(SCHEDULED_JOB, Some("redisson"));
     assert!(repeated.contains("twice") && repeated.contains("clients call `lock()`"), "{repeated}");
 }

@@ -23,23 +23,25 @@ fn lone_scheduler(fault: &str) -> String {
 fn runs_that_are_due_while_the_scheduler_is_away_are_reported() {
     let crash = lone_scheduler("crash = 'A', at = '30s', restart_after = '1h'");
     expect![[r#"
-        Job missed: 3 of 4 runs were never done
+        Work not done: 3 of 4 runs were never done
         3 runs never started: A was down when the first of them was due. Without the crash, this does not happen."#]]
     .assert_eq(&answer(&crash));
     expect![[r#"
-        Runs skipped: 3 of 4 runs never started
+        No damage: 3 of 4 runs never started
+        No two clients competed for the lock.
         3 runs never started: A was down when the first of them was due."#]]
     .assert_eq(&answer(&crash.replace("'job'", "'work'")));
     expect![[r#"
-        Job missed: 1 of 4 runs was never done
+        Work not done: 1 of 4 runs was never done
         Run 4 never started: A was paused when it was due. This happened only because A was paused indefinitely."#]]
     .assert_eq(&answer(&lone_scheduler("pause = 'A', at = '130s'")));
     let long_lease = lone_scheduler("crash = 'A', at = '2s', restart_after = '70s'").replace("'10s'", "'24h'");
     expect![[r#"
-        Lock left behind: A crashed while holding the lock, and 4 of 4 runs were never done
-        A crashed, and the lock stayed taken. Its lease lasts 1 d, and a run is due every 1 min. Without the crash, this does not happen.
+        Lock stuck: A crashed while holding the lock, and the lock blocked 2 runs in a row
+        Also, 4 of 4 runs were never done.
+        A crashed, and the lock stayed taken. Its lease was for 1 d, and a run was due every 1 min. Without the crash, this does not happen.
         Run 2 never started: A was down when it was due.
-        Use a lease of 30 s, and renew it with a watchdog. In the same run, the unused lock then stays only until its lease ends. It still misses 2 runs of the job. A long pause can outlast the shorter lease."#]].assert_eq(&answer(&long_lease));
+        Use a lease of 30 s, and renew it with a watchdog. In the same run, the unused lock then stays for only 28 s. It still misses 2 runs of the job. The price is that a long pause can outlast the shorter lease."#]].assert_eq(&answer(&long_lease));
 }
 
 #[test]
@@ -62,8 +64,10 @@ fn a_run_is_missed_exactly_if_both_hosts_are_down_when_it_is_due() {
 #[test]
 fn a_job_at_the_time_limit_is_unknown_unless_it_is_stuck() {
     let job = format!("{JOB}\nclient = [{{ name = 'A', starts = '1s', work = '5m' }}]");
-    expect!["Unknown: the run was cut off before the job was done"]
-        .assert_eq(&answer(&format!("time_limit = '2m'\n{job}").replace("token-lua", "watchdog")));
+    expect![[r#"
+        Not judged: the run was cut off before the job was done
+        No two clients competed for the lock."#]]
+    .assert_eq(&answer(&format!("time_limit = '2m'\n{job}").replace("token-lua", "watchdog")));
     let stuck = format!("{job}\nfault = [{{ command = 'SET lock other', at = '0s' }}]");
     assert_eq!(*report(&format!("time_limit = '20s'\n{stuck}")).verdict(Property::NoMissedRun), Verdict::Unknown);
     assert_eq!(report(&format!("time_limit = '2m'\n{stuck}")).metrics.missed_runs, 1);

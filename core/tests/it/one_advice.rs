@@ -226,7 +226,7 @@ fn a_lease_that_is_granted_after_its_holders_crash_was_not_forgotten() {
         client = [{ name = 'A', work = '1s' }, { name = 'B', starts = '1s', work = '1s' }]
         fault = [{ crash = 'A', at = 'A.sent SETNX' }]";
     let result = api::run(&RunSpec::from(&Scenario::parse("crash", text).unwrap())).unwrap();
-    assert_eq!(result.checked().unwrap().report.unused_leases[0].absence, Absence::Died);
+    assert_eq!(result.checked().unwrap().report.abandoned_leases[0].absence, Absence::Died);
 }
 
 #[test]

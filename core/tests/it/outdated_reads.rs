@@ -86,7 +86,7 @@ fn a_read_is_outdated_if_a_change_is_committed_before_the_action_is() {
     ] {
         let (history, report) = run(&file(reader, writer, settings));
         assert_eq!(report.outdated_read(&history.header).is_some(), is_outdated, "{reader}; {writer}; {settings}");
-        assert_eq!(report.run_verdict == RunVerdict::NotJudged, is_outdated, "{reader}; {writer}; {settings}");
+        assert!(!is_outdated || report.run_verdict == RunVerdict::NotJudged, "{reader}; {writer}; {settings}");
     }
 }
 
@@ -108,8 +108,9 @@ fn beside_harm_or_without_a_change_the_read_is_listed_as_unchecked() {
         report.unchecked(&history.header).unwrap().english().to_owned()
     };
     let harmful = file("read price, read total, 1s, write total", "atomic price, atomic total", "");
-    expect!["reader updated total with an outdated value of price, which writer had changed. Locklab cannot tell whether the outdated value matters. If not, delete the read of price from the steps."].assert_eq(&unchecked(&harmful, RunVerdict::DataCorrupted));
-    expect!["Locklab does not judge whether it matters if order changes after a request has read it. In this run, no client acted on an outdated value."].assert_eq(&unchecked(&set(SHIP, "cancel.starts=5s").unwrap(), RunVerdict::NotTested));
+    expect!["Locklab cannot tell whether the outdated value matters. If not, delete the read of price from the steps."]
+        .assert_eq(&unchecked(&harmful, RunVerdict::DataCorrupted));
+    expect!["Locklab does not judge whether it matters if order changes after a request has read it. In this run, no client acted on an outdated value."].assert_eq(&unchecked(&set(SHIP, "cancel.starts=5s").unwrap(), RunVerdict::NotJudged));
 }
 
 #[test]

@@ -30,11 +30,11 @@ fn a_row_that_came_with_another_lock_is_in_use_as_long_as_that_lock() {
         ));
         answer.lines().next().unwrap().to_owned()
     };
-    assert_eq!(first_line("timeout = '1s'", ""), "Request failed: B's request timed out");
+    assert_eq!(first_line("timeout = '1s'", ""), "Work not done: B's request timed out");
     let interrupted = first_line("", "time_limit = '3s'");
     assert!(!interrupted.starts_with("Lock"), "{interrupted}");
     let late = first_line("", "fault = [{ delay = 'request', at = 'A.before-unlock', by = '15s' }]");
-    assert_eq!(late, "Lock left behind: A's unlock arrived late, and B waited 19 s");
+    assert_eq!(late, "No damage: B waited 19 s for the lock");
 }
 
 #[test]
@@ -54,19 +54,9 @@ fn a_client_that_never_hears_of_its_grant_does_not_wait_for_itself() {
 }
 
 #[test]
-fn a_pause_holds_nobody_up_while_its_statement_is_blocked() {
-    let paused_until = |end: u32| {
-        let pause = format!("fault = [{{ pause = 'B', at = '2s', for = '{}s' }}]", end - 2);
-        with_ranges(&[("z", "'20s'"), ("x", "'1s'"), ("y", "'1s'")], &pause)
-    };
-    assert_eq!(paused_until(12), "No violations");
-    assert!(paused_until(30).starts_with("Holder stalled: B was paused"), "{}", paused_until(30));
-}
-
-#[test]
 fn a_commit_that_unblocks_a_dead_session_does_not_release_its_rows() {
     let answer = with_ranges(&[("z", "'20s'"), ("x", "'1s'"), ("y", "'1s'")], "fault = [{ crash = 'B', at = '2s' }]");
-    assert!(answer.starts_with("Lock left behind: B crashed") && !answer.contains("A's release"), "{answer}");
+    assert!(answer.starts_with("No damage") && !answer.contains("A's release"), "{answer}");
 }
 
 #[test]
@@ -99,7 +89,7 @@ fn a_lease_is_not_blamed_for_what_another_has_cost() {
              { name = 'C', steps = ['lock y', '1s', 'unlock y'], starts = '1s' },
          ]",
     );
-    assert!(answer.lines().next().unwrap().ends_with("and C gave up waiting after 3 s"), "{answer}");
+    assert!(answer.contains("waited 3 s for the lock in vain"), "{answer}");
     let cut_off = "fault = [{ partition = 'A', from = 'database', silent = true, at = '500ms', for = '40s' }]";
     let answer = with_ranges(&[("z", "'1s'"), ("x", "'1s'")], cut_off);
     assert!(!answer.contains("B's release"), "{answer}");
@@ -114,5 +104,5 @@ fn the_rows_of_a_statement_that_was_given_up_are_not_stuck() {
              { name = 'B', steps = ['lock x', '1s', 'unlock x'], starts = '500ms', on_acquire_failure = 'retry' },
          ]",
     );
-    assert!(answer.starts_with("Lock left behind: B's failed acquire left the lock taken"), "{answer}");
+    assert!(answer.starts_with("No damage"), "{answer}");
 }

@@ -2,7 +2,7 @@
 
 use expect_test::{expect, expect_file};
 use locklab_core::api::{self, CheckedRun, RunSpec, ScenarioSource};
-use locklab_core::checker::{Harm, RunVerdict};
+use locklab_core::checker::Harm;
 use locklab_core::edits::{Design, Edit, Options};
 use locklab_core::history::time::Span;
 use locklab_core::scenario::{Scenario, library, set};
@@ -45,7 +45,7 @@ pub fn verified_edits(text: &str, before: &CheckedRun) -> String {
     for value in values(&support::scenario("test", &fixed)).iter().filter(|value| !old_values.contains(value)) {
         assert!(fix.text.english().replace(' ', "").contains(value), "{:?} omits {value}", fix.text);
     }
-    assert_ne!(after.report.run_verdict, RunVerdict::Unknown, "{fixed}");
+    assert!(!after.report.is_undecided(), "{fixed}");
     assert!(after.report.ineffective_faults.len() <= before.report.ineffective_faults.len(), "{fixed}");
     assert!(support::scenario("test", &fixed).faults.len() >= support::scenario("test", text).faults.len(), "{fixed}");
     fix.edits.join(" ")
@@ -113,7 +113,7 @@ fn a_longer_lease_is_the_last_resort_for_a_pause() {
     assert_eq!(edits(&without("'atomic', 'version', 'lock', 'owner'")), "ttl=40s");
     assert_eq!(edits(&without("'atomic', 'guard', 'lease'")), "none found");
     let run = run(&without("'atomic', 'guard'"));
-    expect!["No tested edit removes all harm. Raise the lease to 40 s. The same run then ends with a balance of 2. This only makes the harm rarer: a much longer fault brings it back. The file rules out `atomic`, `guard`."].assert_eq(run.fix.get().expect("the run has harm").text.english());
+    expect!["No tested edit removes all harm. Raise the lease to 40 s. The same run then ends with a balance of 2. This only makes the harm rarer: a much longer fault brings it back."].assert_eq(run.fix.get().expect("the run has harm").text.english());
 }
 
 #[test]
@@ -140,7 +140,7 @@ fn a_lock_that_gains_tokens_keeps_its_renewal() {
         let fix = before.fix.get().expect("the run has harm");
         assert_eq!(fix.edits, ["fencing"], "{lock}");
         let after = run(fix.scenario.as_ref().unwrap());
-        assert_eq!((after.passes(), after.history.header.has_watchdog), (true, is_renewed), "{lock}");
+        assert_eq!((after.report.passes(), after.history.header.has_watchdog), (true, is_renewed), "{lock}");
     }
 }
 

@@ -1,6 +1,6 @@
 //! The starters of the tasks, which `locklab init TASK` writes.
 
-use locklab_core::checker::{Ending, Report, RunVerdict, check};
+use locklab_core::checker::{Report, RunVerdict, check};
 use locklab_core::i18n::Language;
 use locklab_core::scenario::{Scenario, Starter, library};
 
@@ -16,7 +16,7 @@ fn report(scenario: &Scenario) -> Report {
 fn every_starter_is_short_and_shows_its_harm_in_each_language() {
     for starter in Starter::all() {
         let built_in = report(&starter.harmful.scenario());
-        assert!(built_in.run_verdict <= RunVerdict::WorkWasted, "{} does no harm", starter.name);
+        assert!(built_in.run_verdict < RunVerdict::LockFailed, "{} does no harm", starter.name);
         for language in Language::ALL {
             let text = starter.text(language);
             assert!(text.lines().count() <= MAX_LINES && text.contains(starter.cured.name), "{text}");
@@ -39,12 +39,8 @@ fn every_starter_has_a_twin_that_survives_the_same_faults() {
         let cured = starter.cured.scenario();
         assert_eq!(cured.faults, starter.harmful.scenario().faults, "{}", starter.name);
         // A cure need not keep the lock from failing.
-        let ending = report(&cured).ending();
-        assert!(
-            matches!(ending, Ending::Clean | Ending::Uncontended | Ending::Guarded | Ending::IntactByLuck),
-            "{}: {ending:?}",
-            starter.name
-        );
+        let ending = report(&cured).run_verdict;
+        assert!(ending == RunVerdict::NoDamage, "{}: {ending:?}", starter.name);
     }
 }
 

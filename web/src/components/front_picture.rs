@@ -32,7 +32,7 @@ pub struct FrontPictureProperties {
 pub fn FrontPicture(FrontPictureProperties { language, showcase, dispatch }: &FrontPictureProperties) -> Html {
     let (language, messages, showcase) = (*language, messages(*language), *showcase);
     let (rung, row) = (showcase.rung(), showcase.row());
-    let (symbol, tone) = Rung::style(row.picture_mark());
+    let (symbol, tone) = Rung::style(row.mark);
     html! {
         <section class="front-top">
             <div class="showcase-top">

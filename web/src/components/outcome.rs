@@ -2,8 +2,9 @@
 //!
 //! The primary run is the one that the user opened. Compared runs repeat its scenario with other locks.
 
-use locklab_core::checker::{Ending, Property};
+use locklab_core::checker::{Property, RunVerdict};
 use locklab_core::i18n::{Language, Localize};
+use locklab_core::view::ResultMark;
 use yew::{Callback, Html, classes, html};
 
 use super::chip::lock_name;
@@ -18,7 +19,7 @@ pub fn outcome(loaded: &LoadedRun, is_primary: bool, language: Language, dispatc
         <div class={classes!("compared", verdict_class(loaded))} data-compared={lock.clone()}>
             <strong>{ lock_name(&lock, language) }</strong>
             <span class="verdict-text">{ headline(loaded, language) }</span>
-            <span class="data-summary">{ summary(loaded, language) }</span>
+            <span class="data-summary">{ summary(loaded, Detail::Headline, language) }</span>
             if let Some(note) = loaded.adaptation_note().filter(|_| !is_primary) {
                 <span class="data-summary adapted" title={note.localize(language)}>{ note.localize(language) }</span>
             }
@@ -57,8 +58,17 @@ pub fn fix_heading(
     }
 }
 
+/// How much of a run a [`summary`] tells.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Detail {
+    /// The first fact, which leaves room for a second timeline.
+    Headline,
+    /// The further facts too.
+    Notes,
+}
+
 /// Says what happened to the data, or why there is no complete run.
-pub fn summary(loaded: &LoadedRun, language: Language) -> String {
+pub fn summary(loaded: &LoadedRun, detail: Detail, language: Language) -> String {
     let run = match loaded.run() {
         Ok(run) if run.is_truncated => return messages(language).truncated.to_owned(),
         Ok(run) => run,
@@ -66,7 +76,7 @@ pub fn summary(loaded: &LoadedRun, language: Language) -> String {
     };
     let sum = run.report.totals(&run.history.header).unwrap_or_default().localize(language);
     let events = run.headline.event.clone().unwrap_or_default().localize(language);
-    let notes = run.headline.notes.iter().map(|note| note.localize(language));
+    let notes = run.headline.notes.iter().filter(|_| detail == Detail::Notes).map(|note| note.localize(language));
     let parts = [events].into_iter().chain(notes).chain([sum]).filter(|part| !part.is_empty());
     parts.reduce(|text, next| format!("{} · {next}", text.trim_end_matches(['.', '。']))).unwrap_or_default()
 }
@@ -80,28 +90,19 @@ pub fn sum(run: &ShownRun, language: Language) -> Html {
     }
 }
 
-/// Returns the symbol and the CSS color class of a headline. Red is for damage or a stuck lock.
-pub fn verdict_style(ending: Ending) -> (&'static str, Option<&'static str>) {
-    match ending {
-        Ending::DataCorrupted
-        | Ending::HalfDone
-        | Ending::LockLeftBehind
-        | Ending::RunsMissed
-        | Ending::Blocked
-        | Ending::RequestFailed => ("✕", Some("verdict-error")),
-        Ending::LockViolated | Ending::WorkWasted | Ending::IntactByLuck | Ending::GuardedInDoubt => {
-            ("!", Some("verdict-warning"))
-        }
-        Ending::Guarded | Ending::Uncontended | Ending::Clean => ("✓", Some("verdict-ok")),
-        Ending::NotJudged => ("?", Some("verdict-warning")),
-        Ending::Unknown | Ending::InDoubt(_) => ("?", None),
-        Ending::NotTested => ("–", None),
+/// Returns the symbol and the CSS color class of a verdict.
+pub fn verdict_style(verdict: RunVerdict) -> (&'static str, Option<&'static str>) {
+    match verdict.into() {
+        ResultMark::Failed => ("✕", Some("verdict-error")),
+        ResultMark::Risky => ("!", Some("verdict-warning")),
+        ResultMark::Unknown => ("?", Some("verdict-warning")),
+        ResultMark::Passed => ("✓", Some("verdict-ok")),
     }
 }
 
 /// Returns the CSS color class of a run's verdict.
 pub fn verdict_class(loaded: &LoadedRun) -> Option<&'static str> {
-    let (_, class) = verdict_style(loaded.run().ok()?.report.ending());
+    let (_, class) = verdict_style(loaded.run().ok()?.report.run_verdict);
     class
 }
 
@@ -109,8 +110,8 @@ pub fn verdict_class(loaded: &LoadedRun) -> Option<&'static str> {
 pub fn headline(loaded: &LoadedRun, language: Language) -> String {
     match loaded.run() {
         Ok(run) => {
-            let (symbol, _) = verdict_style(run.report.ending());
-            format!("{symbol} {}", run.headline.verdict.in_language(language))
+            let (symbol, _) = verdict_style(run.report.run_verdict);
+            format!("{symbol} {}", run.headline.verdict.title().in_language(language))
         }
         Err(_) => format!("– {}", messages(language).not_applicable),
     }

@@ -32,7 +32,7 @@ pub fn view(status: &JobStatus<ExploreReport>, language: Language, dispatch: &Ca
 fn result(report: &ExploreReport, language: Language) -> Html {
     let messages = messages(language);
     let row = |label, class, verdict| property_row(label, class, &report.properties_with(verdict), language);
-    let (symbol, color) = verdict_style(report.run_verdict.into());
+    let (symbol, color) = verdict_style(report.run_verdict);
     html! {
         <section class={classes!("properties", color)}>
             <p class="outcome" role="status">{ symbol }{ " " }{ report.headline().in_language(language) }</p>

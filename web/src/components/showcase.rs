@@ -92,7 +92,7 @@ fn strips(ladder: &Ladder, language: Language) -> Vec<Html> {
 fn row(group: &[usize], run: &LadderRow, strip: Html, properties: &ShowcaseProperties) -> Html {
     let ShowcaseProperties { language, showcase, .. } = *properties;
     let rungs = group.iter().map(|index| Rung::ALL[*index]);
-    let (symbol, tone) = Rung::style(run.picture_mark());
+    let (symbol, tone) = Rung::style(run.mark);
     let repair = rungs.clone().any(|rung| rung.lock == showcase.mishap.repaired_by()).then_some("is-repair");
     html! {
         <div class={classes!("rung", tone, repair)}>

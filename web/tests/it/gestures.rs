@@ -47,13 +47,13 @@ fn each_button_adds_a_fault_that_has_an_effect() {
         Changed: A's pause: 15 s, at 1.5 s
           Data corrupted: 1 item was oversold
         Changed: A's crash, at 1.5 s, without A's pause
-          Lock left behind: A crashed while holding the lock, and B waited 9 s
+          No damage: B waited 9 s for the lock
         Changed: redis's restart: 1 s, at 1.5 s, without A's pause
           Lock failed: A worked without a valid lease
         Changed: A's late message: 15 s, without A's pause
           Data corrupted: 1 item was oversold
         Changed: A cut off from redis: 15 s, at 1.5 s, without A's pause
-          Lock left behind: A's unlock did not free the lock, and B waited 9 s
+          No damage: B was turned away with "sold out"
         Changed: redis's clock: +10 s, at 1.5 s, without A's pause
           Data corrupted: 1 item was oversold
         Changed: failover to replica-1, at 1.5 s, a replica that is 3 s behind, without A's pause
@@ -66,7 +66,7 @@ fn each_button_adds_a_fault_that_has_an_effect() {
 fn a_fault_before_another_one_takes_effect() {
     let on_a = |new| Edit::AddFault(new, Some(Machine::Client(A)), Some(at(1_700)));
     let crashed = edited(&open("timeline"), &[on_a(NewFault::Crash)]);
-    assert!(headline(&crashed).contains("A crashed"), "{}", headline(&crashed));
+    assert!(headline(&crashed).contains("A's pause came while A was not running"), "{}", headline(&crashed));
     assert!(text_of(&render(crashed)).contains("A's pause: 15 s (no effect: A is not running then)"));
     assert_eq!(headline(&edited(&open("timeline"), &[on_a(NewFault::Pause)])), "Data corrupted: 1 item was oversold");
 }
@@ -82,7 +82,7 @@ fn a_drag_holds_the_axis_and_is_undone_at_once() {
     assert_eq!(shorter.linear_end(), start.linear_end());
     assert_eq!(shorter.loaded.changes.as_ref().unwrap().english(), "Changed: A's pause: 5.8 s");
     let shorter = shorter.apply(Action::EndDrag);
-    assert!(shorter.linear_end() < start.linear_end() && headline(&shorter).ends_with("B waited 8 s"));
+    assert!(shorter.linear_end() < start.linear_end() && headline(&shorter).starts_with("No damage"));
     let again = drag(shorter.clone(), Grip::End(0), &[5_000]).apply(Action::EndDrag);
     assert_eq!(again.apply(Action::Undo).loaded.text, shorter.loaded.text);
     assert_eq!(shorter.apply(Action::Undo).loaded.text, start.loaded.text);
@@ -152,20 +152,20 @@ fn the_classic_failures_can_be_built_and_fixed() {
         table += &format!("{lock}: {}\n  {}\n", headline(&broken), headline(&fixed));
     }
     expect![[r#"
-        setnx-del: Lock stuck: A crashed while holding the lock, and B was still waiting after 1 min
-          Lock left behind: A crashed while holding the lock, and B waited 9 s
-        setnx-expire: Lock stuck: A crashed while holding the lock, and B was still waiting after 1 min
-          Lock left behind: A crashed while holding the lock, and B waited 9 s
+        setnx-del: Lock stuck: A crashed while holding the lock, and the lock never expires
+          No damage: B waited 9 s for the lock
+        setnx-expire: Lock stuck: A crashed while holding the lock, and the lock never expires
+          No damage: B waited 9 s for the lock
         set-nx-ex: Data corrupted: 1 item was oversold
-          Data intact: A and B both held the lock, but each update checked and changed the value in one step
+          No damage: A and B both held the lock, but each update checked and changed the value in one step
         token-lua: Data corrupted: 1 item was oversold
-          No violations: B was turned away with "sold out"
+          No damage: B was turned away with "sold out"
         watchdog: Data corrupted: 1 item was oversold
-          Data intact: A and B both held the lock, but each update checked and changed the value in one step
+          No damage: A and B both held the lock, but each update checked and changed the value in one step
         token-lua: Data corrupted: 1 item was oversold
-          Data intact: A and B both held the lock, but each update checked and changed the value in one step
+          No damage: A and B both held the lock, but each update checked and changed the value in one step
         redlock: Data corrupted: 1 item was oversold
-          Data intact: A and B both held the lock, but each update checked and changed the value in one step
+          No damage: A and B both held the lock, but each update checked and changed the value in one step
     "#]]
     .assert_eq(&table);
 }

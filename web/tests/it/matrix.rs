@@ -50,8 +50,8 @@ fn no_job_runs_when_the_matrix_is_hidden_or_has_failed() {
 fn filtered_rows_are_computed_first() {
     let state = update(&full_matrix(), MatrixAction::Filter(" RedLock".into()));
     assert!(!state.matrix.rows().is_empty());
-    assert!(state.matrix.rows().iter().all(|row| row.name().contains("redlock")));
-    assert!(state.matrix.missing()[0].0.contains("redlock"));
+    assert!(state.matrix.rows().iter().all(|row| row.name().replace('-', "").contains("redlock")));
+    assert!(state.matrix.missing()[0].0.replace('-', "").contains("redlock"));
     let none = update(&state, MatrixAction::Filter("no such lock".into()));
     assert!(render(none).contains("No matching locks."));
 }
@@ -61,7 +61,7 @@ fn cells_have_labels_and_details() {
     let state = matrix_with_one_cell();
     let html = render(state.clone());
     assert!(
-        html.contains("token-lua, client pauses (GC): data corrupted in")
+        html.contains("v4 Lua release, client pauses (GC): data corrupted in")
             && html.contains("data-cell=\"token-lua-pause\"")
     );
     let cell = ("token-lua".to_owned(), FailureMode::Pause);

@@ -54,7 +54,7 @@ fn a_half_done_verdict_comes_with_its_sum() {
     let page = render(state);
     let (_, verdict) = page.split_once("verdict verdict-error").unwrap();
     let line = text_of(verdict.split_once("</p>").unwrap().0);
-    assert!(line.contains("Half done") && line.contains("items went from 5 to 4"), "{line}");
+    assert!(line.contains("Work not done") && line.contains("items went from 5 to 4"), "{line}");
 }
 
 #[test]

@@ -16,7 +16,7 @@ fn play_stops_at_each_key_event_and_asks_before_the_decisive_one() {
         let html = render(state.clone());
         // The hidden explanation is part of the markup, but not of the stage.
         let stage = html.split("side-panel").next().unwrap();
-        assert_eq!(stage.contains("Data corrupted"), shown.slide().kind == SlideKind::Verdict);
+        assert_eq!(stage.contains("verdict-error"), shown.slide().kind == SlideKind::Verdict);
         let writes = [Time(12_100_000), Time(17_000_000)].into_iter().filter(|at| *at <= state.cursor.at);
         assert_eq!(stage.matches(">writes 1<").count(), writes.count());
         state = next_slide(&state);

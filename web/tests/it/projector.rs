@@ -73,11 +73,11 @@ fn an_export_has_every_picture_on_the_screen() {
 #[test]
 fn an_export_has_the_title_and_the_lock_and_does_not_give_the_verdict_away() {
     let state = with_run("expiry/gc-pause", "token-lua");
-    let verdict = state.loaded.run().expect("the lock applies").headline.verdict.clone();
+    let verdict = state.loaded.run().expect("the lock applies").headline.verdict;
     for (state, has_verdict) in [(state.apply(PRESENT), false), (state, true)] {
         let text = text_of(&state.export_picture(None));
-        assert!(text.contains("GC pause longer than the lease\nLock: token-lua"), "{text}");
-        assert_eq!(text.contains(verdict.english()), has_verdict);
+        assert!(text.contains("GC pause longer than the lease\nLock: v4 Lua release"), "{text}");
+        assert_eq!(text.contains(verdict.title().english()), has_verdict);
     }
 }
 

@@ -59,17 +59,17 @@ fn fencing_rejects_the_stale_write() {
 fn a_verdict_has_the_color_of_what_happened_to_the_data() {
     for (scenario, lock, class, headline) in [
         ("expiry/gc-pause", "token-lua", "verdict-error", "Data corrupted"),
-        ("expiry/gc-pause", "fenced", "verdict-ok", "Data intact"),
-        ("basics/contended", "token-lua", "verdict-ok", "No violations"),
+        ("expiry/gc-pause", "fenced", "verdict-ok", "No damage"),
+        ("basics/contended", "token-lua", "verdict-ok", "No damage"),
     ] {
         let html = render(with_run(scenario, lock));
         assert!(html.contains(&format!("class=\"verdict {class}\"")) && html.contains(headline), "{headline}");
     }
-    assert!(render(with_run("expiry/gc-pause", "fenced")).contains("late write was rejected"));
+    assert!(render(with_run("expiry/gc-pause", "fenced")).contains("but the store rejected"));
     let corrupted = with_run("expiry/gc-pause", "token-lua");
     let html = render(corrupted.apply(Action::SetDetail(Detail::Full)));
     assert!(html.contains("deposit was lost") && html.contains("<strong>stale write</strong>"));
-    assert!(render(corrupted.apply(Action::ToggleComparison("fenced".into()))).contains("late write was rejected"));
+    assert!(render(corrupted.apply(Action::ToggleComparison("fenced".into()))).contains("but the store rejected"));
 }
 
 #[test]
@@ -77,7 +77,7 @@ fn a_scenario_without_expectations_runs() {
     let text = "title = \"x\"\n[lock]\nkind = \"token-lua\"\nttl = \"10s\"\n[[client]]\nname = \"A\"\nwork = \"1s\"\n";
     let state = State::new(Language::English).apply(Action::EditText(text.to_owned()));
     assert_eq!(state.invalid_draft(), None);
-    assert!(render(state).contains("No contention"));
+    assert!(render(state).contains("no two clients competed"));
 }
 
 /// Renders a run of a user-defined lock whose acquire script returns the Lua expression `script`.
@@ -104,7 +104,7 @@ fn an_unsupported_command_gives_no_verdict() {
 #[test]
 fn a_lock_that_is_never_acquired_is_not_tested() {
     let html = render_with_acquire_script("false");
-    assert!(html.contains("Not tested") && html.contains("no client acquired the lock") && !html.contains("✓"));
+    assert!(html.contains("Not judged") && html.contains("no client acquired the lock") && !html.contains("✓"));
 }
 
 #[test]

@@ -47,7 +47,7 @@ fn a_search_that_runs_out_of_memory_is_unknown_and_shows_its_bounds() -> Result<
     let mut job = ExploreJob::new(&request)?;
     api::run_job(&mut job, &mut |_| Some(StopReason::Memory));
     let html = render(receive(state, WorkerMessage::Explore(job.report()?.into())));
-    assert!(html.contains("Unknown: memory limit") && html.contains("Faults: "));
+    assert!(html.contains("Not judged: memory limit") && html.contains("Faults: "));
     Ok(())
 }
 

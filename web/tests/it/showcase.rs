@@ -16,7 +16,7 @@ fn each_version_repairs_one_mishap_and_equal_runs_share_a_row() {
         for group in ladder.equal_runs() {
             let names = Vec::from_iter(group.iter().map(|index| Rung::ALL[*index].lock)).join(", ");
             let row = &ladder.rows[group[0]];
-            table += &format!("  {names} {} {}\n", Rung::style(row.picture_mark()).0, row.outcome.english());
+            table += &format!("  {names} {} {}\n", Rung::style(row.mark).0, row.outcome.english());
         }
     }
     expect![[r#"
@@ -72,11 +72,10 @@ fn every_row_opens_a_timeline_with_its_result() {
         for length in ["1", "7", "8", "9.5", "20"] {
             let showcase = Showcase::new(mishap).with_seconds(length);
             for row in showcase.ladder().rows {
-                let opened = start.apply(Action::Navigate(format!("{}/{}", showcase.route(), row.name)));
+                let opened = start.apply(Action::Navigate(format!("{}/{}", showcase.route(), row.name.english())));
                 assert_eq!((&opened.error, &opened.work), (&None, &None));
                 let run = opened.loaded.run().unwrap();
                 let shown = LadderRow::new(row.name.clone(), &run.history, &run.report);
-                assert_eq!(shown.is_harmed, row.is_harmed, "{showcase:?}");
                 // Only the ladder gives fencing the credit for a late write that it did not have to reject.
                 assert!(shown.mark == row.mark || run.history.header.checks_tokens(), "{showcase:?}");
                 let strips = Ladder { rows: vec![shown, row] }.strips(Language::English, 700);
@@ -97,7 +96,7 @@ fn at_every_length_the_pictures_and_the_words_agree_with_the_runs() {
         let mut worst = Rung::ALL.map(|_| ResultMark::Passed);
         for showcase in lengths.into_iter().map(|length| Showcase { length, ..Showcase::new(mishap) }) {
             let ladder = showcase.ladder();
-            let marks: Vec<ResultMark> = ladder.rows.iter().map(LadderRow::picture_mark).collect();
+            let marks: Vec<ResultMark> = ladder.rows.iter().map(|row| row.mark).collect();
             let names_the_repair = showcase.conclusion(&ladder).english().starts_with(&format!("**{name} "));
             assert_eq!(names_the_repair, marks.iter().any(|mark| *mark >= ResultMark::Risky), "{showcase:?}");
             assert!(!names_the_repair || marks[repair - 1] >= ResultMark::Risky, "{showcase:?}");
@@ -115,12 +114,16 @@ fn at_every_length_the_pictures_and_the_words_agree_with_the_runs() {
 fn assert_pictures_show_results(showcase: Showcase, ladder: &Ladder) {
     let strips = ladder.strips(Language::English, 350);
     for (row, strip) in ladder.rows.iter().zip(&strips) {
-        let (mark, context) = (row.picture_mark(), format!("{showcase:?}, {}", row.name));
+        let (mark, context) = (row.mark, format!("{showcase:?}, {}", row.name.english()));
         assert_eq!(strip.contains("broken"), mark == ResultMark::Failed, "{context}");
         assert_eq!(strip.contains(" sold of ") || strip.contains("for ever"), mark == ResultMark::Failed, "{context}");
         assert!(!strip.contains("old token") || mark == ResultMark::Passed, "a rejection is a success: {context}");
         for (other, other_strip) in ladder.rows.iter().zip(&strips) {
-            assert!(row.outcome == other.outcome || strip != other_strip, "{context} looks like {}", other.name);
+            assert!(
+                row.outcome == other.outcome || strip != other_strip,
+                "{context} looks like {}",
+                other.name.english()
+            );
         }
     }
 }
@@ -129,10 +132,10 @@ fn assert_pictures_show_results(showcase: Showcase, ladder: &Ladder) {
 fn each_cell_of_the_scoreboard_has_a_route_and_a_picture_with_its_mark() {
     for cell in Showcase::cells() {
         assert_eq!(crate::open(&cell.route()).showcase, cell);
-        assert_eq!(cell.row().picture_mark(), cell.rung().record[cell.mishap as usize], "{cell:?}");
+        assert_eq!(cell.row().mark, cell.rung().record[cell.mishap as usize], "{cell:?}");
         let html = crate::render(crate::open(&cell.route()));
         let picture = html.split("<front-picture").nth(1).and_then(|rest| rest.split("</front-picture>").next());
-        assert_eq!(picture.unwrap().contains("broken"), cell.row().picture_mark() == ResultMark::Failed, "{cell:?}");
+        assert_eq!(picture.unwrap().contains("broken"), cell.row().mark == ResultMark::Failed, "{cell:?}");
     }
 }
 

@@ -36,25 +36,25 @@ fn every_run_ends_as_the_text_says() {
     }
     expect![[r#"
         no-lock: Data corrupted: 1 item was oversold. The stock went from 1 to 0, but 2 were sold.
-        v1: No violations: B was turned away with "sold out". The stock went from 1 to 0, and 1 was sold.
-        v1: Lock stuck: A crashed while holding the lock, and B was still waiting after 22 s.
-        v2: Lock left behind: A crashed while holding the lock, and B waited 9 s. The stock went from 1 to 0, and 1 was sold.
-        v2: Lock stuck: A crashed while holding the lock, and B was still waiting after 22 s.
-        v3: Lock left behind: A crashed while holding the lock, and B waited 9 s. The stock went from 1 to 0, and 1 was sold.
+        v1: No damage: B was turned away with "sold out". The stock went from 1 to 0, and 1 was sold.
+        v1: Lock stuck: A crashed while holding the lock, and the lock never expires.
+        v2: No damage: B waited 9 s for the lock. The stock went from 1 to 0, and 1 was sold.
+        v2: Lock stuck: A crashed while holding the lock, and the lock never expires.
+        v3: No damage: B waited 9 s for the lock. The stock went from 1 to 0, and 1 was sold.
         v3: Data corrupted: 1 item was oversold. The stock went from 1 to 0, but 2 were sold.
-        v4: Lock left behind: A's unlock did not free the lock, and B waited 9 s. The stock went from 1 to 0, and 1 was sold.
+        v4: No damage: C was turned away with "sold out". The stock went from 1 to 0, and 1 was sold.
         v4: Data corrupted: 1 item was oversold. The stock went from 1 to 0, but 2 were sold.
-        v5: No violations: B was turned away with "sold out". The stock went from 1 to 0, and 1 was sold.
+        v5: No damage: B was turned away with "sold out". The stock went from 1 to 0, and 1 was sold.
         v5: Data corrupted: 1 item was oversold. The stock went from 1 to 0, but 2 were sold.
         failover: Data corrupted: 1 item was oversold. The stock went from 1 to 0, but 2 were sold.
-        redlock: No violations: B was turned away with "sold out". The stock went from 1 to 0, and 1 was sold.
+        redlock: No damage: B was turned away with "sold out". The stock went from 1 to 0, and 1 was sold.
         redlock: Data corrupted: 1 item was oversold. The stock went from 1 to 0, but 2 were sold.
-        fencing: Data intact: A and B both held the lock, but A's late write was rejected. The stock went from 1 to 0, and 1 was sold.
+        fencing: No damage: A and B both held the lock, but the store rejected A's late write. The stock went from 1 to 0, and 1 was sold.
         fencing: Data corrupted: 1 item was oversold. The stock went from 1 to 0, but 2 were sold.
-        conditional-update: No violations: A was turned away with "sold out". The stock went from 1 to 0, and 1 was sold.
-        double-charge: Data corrupted: A was charged twice. The stock went from 1 to 0, and 1 was sold.
-        double-charge: No violations: the third party ignored A's repeated call. The stock went from 1 to 0, and 1 was sold.
-        how-to-choose: Work wasted: the entry was computed 2 times for one miss.
+        conditional-update: No damage: A was turned away with "sold out". The stock went from 1 to 0, and 1 was sold.
+        double-charge: Work repeated: A was charged twice. The stock went from 1 to 0, and 1 was sold.
+        double-charge: No damage: the third party ignored A's repeated call. The stock went from 1 to 0, and 1 was sold.
+        how-to-choose: Work repeated: the entry was computed 2 times for one miss.
     "#]]
     .assert_eq(&endings);
 }

@@ -34,7 +34,7 @@ fn redlock_brings_its_servers() {
 fn a_change_of_lock_is_explained_and_can_be_taken_back() {
     let state = with_run("failover/before-replication", "etcd");
     assert!(state.apply(Action::SelectLock("token-lua".into())).editor_text().contains("replica-1"));
-    assert!(render(state).contains("fault 1 becomes a leader election in etcd"));
+    assert!(render(state).contains("the failover becomes a leader election in etcd"));
 }
 
 #[test]

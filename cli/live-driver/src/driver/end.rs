@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use locklab_core::checker::{Ending, Property, Verdict, check};
+use locklab_core::checker::{Property, RunVerdict, Verdict, check};
 use locklab_core::choices::Choices;
 use locklab_core::history::{EndReason, EventKind, History};
 use locklab_core::scenario::Scenario;
@@ -79,11 +79,11 @@ pub fn end_of(history: &History) -> Time {
     history.events.last().map_or(Time::START, |event| event.at)
 }
 
-/// Returns what an earlier end must not change: the ending, the violations, and the properties that are undecided if
-/// the scenario has an expectation, which they could contradict.
-fn verdict(history: &History, scenario: &Scenario) -> (Ending, Vec<Property>, Vec<Property>) {
+/// Returns what an earlier end must not change: the verdict, whether a client still waits, the violations, and the
+/// properties that are undecided if the scenario has an expectation, which they could contradict.
+fn verdict(history: &History, scenario: &Scenario) -> (RunVerdict, bool, Vec<Property>, Vec<Property>) {
     let report = check(history);
     let undecided =
         if scenario.expectations.is_empty() { Vec::new() } else { report.properties_with(&Verdict::Unknown) };
-    (report.ending(), report.violated().collect(), undecided)
+    (report.run_verdict, report.still_waiting, report.violated().collect(), undecided)
 }

@@ -226,7 +226,10 @@ fn validate<'a>(
         Clock::Virtual => FinitePlan::as_simulated(plan, choices)?,
         Clock::Wall { .. } => FinitePlan::on_wall_clock(plan, &scenario, choices)?,
     };
-    let verdict = |run: &FinitePlan| check(&run.simulated).run_verdict;
+    let verdict = |run: &FinitePlan| {
+        let report = check(&run.simulated);
+        (report.run_verdict, report.data_survived)
+    };
     let unscaled = || FinitePlan::as_simulated(Arc::new(request.plan(&transformed(servers.transform()))?), choices);
     if scale > 1 && verdict(&finite) != verdict(&unscaled()?) {
         return Err(LiveError::not_applicable(tr!(

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use locklab_core::checker::{Ending, Headline, RunVerdict, check};
+use locklab_core::checker::{Headline, RunVerdict, check};
 use locklab_core::choices::{ChoiceKind, Choices};
 use locklab_core::history::{Agreement, ClientStep, EndReason, EventKind, History, LossReason, Machine};
 use locklab_core::i18n::Text;
@@ -46,8 +46,8 @@ pub struct Reference<'a> {
 /// What two runs must have in common to agree.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Outcome {
-    verdict: RunVerdict,
-    is_blocked: bool,
+    /// The verdict without regard to ineffective faults, and whether nothing went wrong at all. Worse sorts first.
+    verdict: (RunVerdict, bool),
     ineffective_faults: Vec<u32>,
     meets_expectation: Option<bool>,
 }
@@ -90,13 +90,14 @@ impl<'a> Reference<'a> {
         let details = join(facts.into_iter().flatten());
         let (cause, advice) = if run.deviation.is_some() {
             return Agreement::Differs { details };
-        } else if overshoot.is_some() && seen.verdict != RunVerdict::DataCorrupted {
+        } else if overshoot.is_some() && !matches!(seen.verdict.0, RunVerdict::DataCorrupted | RunVerdict::WorkRepeated)
+        {
             let advice = tr!("Check whether the server or this machine is overloaded, and run it again.");
             (tr!("the run took far longer than its simulation"), advice)
         } else if !self.run.is_modelled {
             return Agreement::NotSimulated;
         } else if seen == expected {
-            let reads_differently = overshoot.is_some() || live_headline.label != headline.label;
+            let reads_differently = overshoot.is_some() || live_headline.verdict != headline.verdict;
             return Agreement::Agrees {
                 note: reads_differently.then_some(details).or_else(|| self.effect_of_network(&expected)),
             };
@@ -159,8 +160,11 @@ impl<'a> Reference<'a> {
         let expectation = self.request.expectation.map(|it| it.clone().in_real_time());
         let faults = report.ineffective_faults.iter().map(|ineffective| ineffective.fault);
         Outcome {
-            verdict: report.run_verdict,
-            is_blocked: report.ending() == Ending::Blocked,
+            verdict: match report.verdict_of_violations(&history.header) {
+                Some(verdict) => (verdict, false),
+                None if report.is_undecided() || report.is_untested() => (RunVerdict::NotJudged, true),
+                None => (RunVerdict::NoDamage, true),
+            },
             ineffective_faults: faults.filter(|fault| *fault as usize <= self.request.scenario.faults.len()).collect(),
             meets_expectation: expectation.map(|expectation| expectation.compare(&report, history).as_expected()),
         }
@@ -172,8 +176,6 @@ impl Outcome {
     fn reaches(&self, seen: &Outcome, expected: &Outcome) -> bool {
         if seen.verdict != expected.verdict {
             (self.verdict.min(expected.verdict)..=self.verdict.max(expected.verdict)).contains(&seen.verdict)
-        } else if seen.is_blocked != expected.is_blocked {
-            self.is_blocked == seen.is_blocked
         } else if seen.ineffective_faults != expected.ineffective_faults {
             self.ineffective_faults != expected.ineffective_faults
         } else {

@@ -50,7 +50,7 @@ pub fn review(
     for destination in &destinations {
         destination.write(&match destination.format {
             Format::Csv => data::csv(report.table().records(language)),
-            Format::Json => data::versioned_json(&report),
+            Format::Json => data::versioned_json(1, &report),
             _ => {
                 let mut doc = Document::new(destination.extent);
                 report.write(&mut doc);

@@ -22,16 +22,16 @@ pub fn write(case: &Case, result: &RunResult, file: &Path, language: Language) -
     }
     let scenario = match run.fix.get().and_then(|fix| fix.scenario.as_deref()) {
         Some(fixed) => Scenario::parse(&result.scenario, fixed).map_err(CliError::File)?,
-        None if run.passes() => case.loaded.adapted_to(&case.lock).scenario,
+        None if run.report.passes() => case.loaded.adapted_to(&case.lock).scenario,
         None => {
             note(&tr!("nothing was written"), language);
-            return Ok(Exit::Failure);
+            return Ok(run.report.run_verdict.into());
         }
     };
     // The expectations are about the run before the fix.
     let text = Scenario { expectations: Vec::new(), ..scenario }.rewrite(&case.loaded.text());
     let (written, lock) = RunSpec::new(ScenarioSource::new(&result.scenario, &text)).load()?;
-    let passes = written.run(&lock, written.choices(None))?.passed() == Some(true);
+    let verdict = written.run(&lock, written.choices(None))?.verdict();
     fix_file::write_scenario(file, &text, language)?;
-    Ok(Exit::success_if(passes))
+    Ok(verdict.map_or(Exit::Failure, Exit::from))
 }

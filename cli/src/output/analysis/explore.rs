@@ -5,8 +5,8 @@
 
 use locklab_core::api::explore::{ExploreReport, ExploreRequest, SearchVerdict};
 use locklab_core::api::{CheckedRun, RunResult, ScenarioSource, Verdicts, subject};
-use locklab_core::checker::Ending;
 use locklab_core::checker::Property;
+use locklab_core::checker::RunVerdict;
 use locklab_core::i18n::Text;
 use locklab_core::locks::display_name;
 use locklab_core::search::Bound;
@@ -22,7 +22,7 @@ use crate::output::format::Format;
 
 /// Writes the reports of one scenario's searches, one for each lock. A screen shows only the worst in detail.
 ///
-/// The command succeeds only if the properties hold for every request.
+/// The exit status follows the worst verdict. A request without a report is not judged.
 pub fn write(
     requests: &[ExploreRequest],
     reports: &[ExploreReport],
@@ -30,7 +30,7 @@ pub fn write(
 ) -> Result<Exit, CliError> {
     for destination in destinations {
         if destination.format == Format::Json {
-            destination.write(&data::versioned_json(&json!({ "searches": reports })))?;
+            destination.write(&data::versioned_json(2, &json!({ "searches": reports })))?;
             continue;
         }
         let mut doc = Document::new(destination.extent);
@@ -46,18 +46,12 @@ pub fn write(
         write_locks(&mut doc, reports);
         destination.write(&destination.render(&doc))?;
     }
-    if reports.iter().any(|report| report.stopped.is_some()) {
-        return Ok(Exit::after_stop(reports.iter().any(|report| report.verdict == SearchVerdict::Violated)));
-    }
-    let holding = reports.iter().filter(|report| report.verdict == SearchVerdict::Holds).count();
-    Ok(Exit::success_if(holding > 0 && holding == requests.len()))
+    let missing = (reports.len() < requests.len()).then_some(RunVerdict::NotJudged);
+    Ok(reports.iter().map(|report| report.run_verdict).chain(missing).min().map_or(Exit::NoResult, Exit::from))
 }
 
 fn headline(report: &ExploreReport) -> Inline {
-    // Warn if a plain `locklab run` of the scenario finds something worse than the search did, or contradicts it.
-    let tone =
-        if report.contradiction().is_some() { TextTone::Warning } else { Ending::from(report.run_verdict).into() };
-    tone.text(report.headline())
+    TextTone::from(report.run_verdict).text(report.headline())
 }
 
 /// Returns the headline, and says if worse violations may lie beyond the point at which the search stopped.
@@ -92,7 +86,7 @@ fn write_search(doc: &mut Document, report: &ExploreReport, source: &ScenarioSou
         );
     }
     let verdicts = Verdicts {
-        overall: report.run_verdict,
+        is_untested: report.verdict < SearchVerdict::Holds,
         violated: report.counterexamples().map(|(property, _)| (property, property.violation())).collect(),
         unchecked: report.unchecked(),
         unknown: report.properties_with(SearchVerdict::Unknown),

@@ -16,7 +16,7 @@ pub fn write(report: &CompareReport, destinations: &[Destination], language: Lan
     for destination in destinations {
         destination.write(&match destination.format {
             Format::Csv => csv::render(report, language),
-            Format::Json => data::versioned_json(report),
+            Format::Json => data::versioned_json(1, report),
             Format::Md => destination.render(&document::overview(report)),
             Format::Html => destination.render(&document::page(report)),
             _ => destination.render(&document::text(report, destination.extent, language)?),

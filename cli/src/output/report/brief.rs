@@ -30,7 +30,7 @@ pub fn line(result: &RunResult, batch: &Batch) -> Inline {
 /// Converts a run to a test case. The class name is the scenario and the test name is the lock.
 pub fn test_case(result: &RunResult, replay_flags: &str) -> JunitCase {
     let status = match result.passed() {
-        _ if result.checked().is_some_and(|run| run.is_inconclusive()) => JunitStatus::Error,
+        _ if result.has_no_answer() => JunitStatus::Error,
         Some(false) => JunitStatus::Failed,
         Some(true) => JunitStatus::Passed,
         None => JunitStatus::Skipped,

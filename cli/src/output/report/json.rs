@@ -13,7 +13,7 @@ use super::accounting::JsonAccounting;
 use crate::output::data;
 
 /// The version of this format.
-const VERSION: u32 = 1;
+const VERSION: u32 = 2;
 
 #[derive(Debug, Serialize)]
 struct Document<'a> {

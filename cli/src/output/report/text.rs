@@ -54,10 +54,8 @@ impl TextReport {
             return doc;
         }
         doc.line(brief::line(result, &self.batch));
-        let failed = result.checked().filter(|_| result.passed() == Some(false));
-        let replay = failed.and_then(|run| run.replay_command(&self.batch.replay_flags));
         let what_was_real = result.checked().and_then(|run| run.history.header.what_was_real());
-        for note in what_was_real.into_iter().chain(result.caveats()).chain(replay.map(Text::same)) {
+        for note in what_was_real.into_iter().chain(result.caveats()) {
             doc.line(Inline::from("  ") + note);
         }
         doc

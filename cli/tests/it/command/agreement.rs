@@ -5,7 +5,7 @@ use super::{locklab, on_input};
 #[test]
 fn a_search_that_misses_what_the_run_finds_says_so() {
     let report = on_input("explore", "hidden-guard", &["--faults", "none", "--scripted-starts"]).stdout;
-    let headline = "The search found nothing within its bounds, but the scenario as written corrupts the data";
+    let headline = "Not judged: the search found nothing within its bounds, but the scenario as written ends with \"Data corrupted\"";
     assert!(report.starts_with(headline) && report.ends_with(headline), "{report}");
     assert!(report.contains("did not cover: concurrent holders"), "{report}");
     assert!(report.contains("in place of the scenario's own faults"), "{report}");
@@ -32,14 +32,14 @@ fn a_harmless_stale_write_is_explained() {
 fn a_guard_that_the_lock_includes_is_named_in_every_format() {
     let run = |options: &[&str]| on_input("run", "hidden-guard", options).stdout;
     let both = run(&["--lock", "token-lua,fenced"]);
-    assert!(both.contains("✗ Data corrupted: B's update was lost v6 fenced+fencing "), "{both}");
+    assert!(both.contains("✗ Data corrupted: B's update was lost v6 fencing token "), "{both}");
     for (format, text) in [
         ("text", "includes a fencing check"),
         ("html", "includes a fencing check"),
         ("json", "\"implied_guard\": \"fencing\""),
         ("junit", "includes a fencing check"),
-        ("svg", "fenced+fencing"),
-        ("mermaid", "fenced+fencing"),
+        ("svg", "v6 fencing token"),
+        ("mermaid", "v6 fencing token"),
         ("history", "\"guard\":\"fencing\""),
     ] {
         assert!(run(&["--lock", "fenced", "--format", format]).contains(text), "{format}");

@@ -188,13 +188,13 @@ fn invalid_utf8_is_rejected() {
     assert_rejected(
         &locklab_with(&["run", "-"], &[], &[b'a', 0xff, 0, 0x1b]),
         expect![[r#"
-            error: invalid UTF-8
+            error: the file is not UTF-8 text
              --> -:1:2
               |
             1 | a
               |  ^
               |
-              = hint: a scenario is a TOML file
+              = hint: if it is a scenario in another encoding, such as GBK or UTF-16, save it again as UTF-8
         "#]],
     );
 }

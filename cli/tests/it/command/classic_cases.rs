@@ -25,10 +25,7 @@ const CASES: [(&str, &str); 10] = [
         "Fix: Add a fencing token check, with tokens from a counter that each acquire increments. The same run",
     ),
     ("redlock/clock-jump-on-one-node", VERSION_CHECK),
-    (
-        "fencing/stale-token-rejected",
-        "Data intact: A's late write was rejected, so 1 of 2 operations was not completed",
-    ),
+    ("fencing/stale-token-rejected", "No damage: A and B both held the lock, but the store rejected A's late write"),
 ];
 
 #[test]

@@ -16,9 +16,9 @@ fn compare(format: &str) -> String {
 fn small_comparisons_include_details_and_replay_codes() {
     let text = compare("text");
     for expected in [
-        "fenced with no check at the resource: pause between check and write\n  data corrupted in",
+        "v6 fencing token with no check at the resource: pause between check and write\n  data corrupted in",
         "Threshold: safe for pauses of up to",
-        "fencing: fenced  rejected",
+        "fencing: v6 fencing token  rejected",
     ] {
         assert!(text.contains(expected), "{text}");
     }
@@ -49,7 +49,8 @@ fn all_formats_agree() {
     let markdown = compare("md");
     let (alone, checked) = markdown.split_once("## With a check in the store").expect("two tables");
     assert!(
-        alone.contains("| v6 fenced | **unsafe** |") && checked.contains("| fencing: fenced | rejected |"),
+        alone.contains("| v6 fencing token | **unsafe** |")
+            && checked.contains("| fencing: v6 fencing token | rejected |"),
         "{markdown}"
     );
 
@@ -88,7 +89,7 @@ fn a_run_with_several_locks_shows_their_cost_only_without_a_fault() {
     let words =
         |label: &str| Vec::from_iter(text.lines().rfind(|line| line.starts_with(label)).unwrap().split_whitespace());
     // A's write comes after B's, so A reads and works again.
-    assert_eq!(words("none+version"), ["none+version", "3.01s", "2", "6", "1"], "{text}");
+    assert_eq!(words("no lock + version")[3..], ["version", "3.01s", "2", "6", "1"], "{text}");
     assert!(!locklab(&["run", "gc-pause", "--lock", "v4,v5"]).stdout.contains("total time"));
 }
 

@@ -101,10 +101,10 @@ fn every_command_accepts_multiple_lock_files() {
         "csv",
     ]);
     assert_eq!(result.code, Some(1), "{}{}", result.stdout, result.stderr);
-    assert!(result.stdout.contains(",our-lock,v6 (fenced),theirs + version\n"), "{}", result.stdout);
+    assert!(result.stdout.contains(",our-lock,v6 fencing token,theirs + version\n"), "{}", result.stdout);
     let result = locklab(&["run", GC_PAUSE, "--lock", CUSTOM_LOCK, "--lock", path]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(1), ""), "{}", result.stdout);
-    assert!(result.stdout.ends_with("2 locks in this scenario: 2 fail\n"), "{}", result.stdout);
+    assert!(result.stdout.ends_with("Data corrupted with 2 of 2 locks\n"), "{}", result.stdout);
     let result = locklab(&["explore", GC_PAUSE, "--lock", CUSTOM_LOCK, "--lock", path, "--faults", "none"]);
     assert!(result.stdout.contains("with our-lock") && result.stdout.contains("theirs  "), "{}", result.stdout);
 }
@@ -129,7 +129,7 @@ fn unconditional_renewal_steals_the_lock() {
 fn explain_warns_about_a_ttl_unit_mismatch() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("unit.lock");
-    for (expiry, unit) in [("EX {ttl_ms}", "2 h 46 min 40 s"), ("PX {ttl_s}", "10 ms")] {
+    for (expiry, unit) in [("EX {ttl_ms}", "2 h 47 min"), ("PX {ttl_s}", "10 ms")] {
         let definition = format!(
             "acquire:\n    SET {{key}} {{token}} NX {expiry} -> OK: next, nil: retry\nrelease:\n    DEL {{key}}\n"
         );
@@ -166,7 +166,7 @@ fn lock_that_is_never_acquired_does_not_pass() {
     let args = ["explore", GC_PAUSE, "--lock", path, "--faults", "none", "--property", "no-foreign-release"];
     for (language, expected) in [("en", "no client ever acquired the lock"), ("zh", "没有客户端获得锁")] {
         let result = locklab(&[&args[..], &["--lang", language]].concat());
-        assert_eq!((result.code, result.stderr.as_str()), (Some(1), ""), "{}", result.stdout);
+        assert_eq!((result.code, result.stderr.as_str()), (Some(3), ""), "{}", result.stdout);
         assert!(first_line(&result).contains(expected), "{}", result.stdout);
     }
 }

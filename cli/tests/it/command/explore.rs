@@ -36,14 +36,14 @@ fn counterexample_is_reproduced_by_its_replay_code_and_its_faults() {
 fn success_exits_with_zero_and_lists_the_bounds() {
     let output = explore(&["--lock", "fenced", "--property", "no-stale-write", "--property", "no-lost-update"]);
     assert_eq!(output.code, Some(0), "{}{}", output.stdout, output.stderr);
-    assert!(output.stdout.starts_with("No violations within the search bounds"), "{}", output.stdout);
+    assert!(output.stdout.starts_with("No damage within the search bounds"), "{}", output.stdout);
     assert!(output.stdout.contains("at most pause=1"), "{}", output.stdout);
     let chinese = locklab_with(
         &[&["explore", GC_PAUSE, "--lock", "fenced", "--property", "no-stale-write"][..], &SMALL].concat(),
         &[("LOCKLAB_LANG", "zh")],
         b"",
     );
-    assert!(chinese.stdout.starts_with("搜索范围内未发现问题"), "{}", chinese.stdout);
+    assert!(chinese.stdout.starts_with("搜索范围内没有损坏"), "{}", chinese.stdout);
 }
 
 #[test]
@@ -51,7 +51,7 @@ fn time_and_memory_limits_give_unknown() {
     for limit in [["--timeout", "1us"], ["--memory", "1KB"]] {
         let output = explore(&[&["--lock", "fenced", "--property", "no-stale-write"][..], &limit].concat());
         assert_eq!(output.code, Some(3));
-        assert!(output.stdout.starts_with("Unknown"), "{}", output.stdout);
+        assert!(output.stdout.starts_with("Not judged"), "{}", output.stdout);
     }
 }
 
@@ -98,8 +98,8 @@ fn compares_the_violations_of_several_locks() {
     let heading = "\nViolations by lock\n";
     let output = explore(&["--lock", "get-then-del", "--lock", "token-lua", "-v"]);
     let (_, comparison) = output.stdout.split_once(heading).expect("a comparison of the locks");
-    assert!(comparison.contains("  all locks: ") && !comparison.contains("only token-lua"), "{comparison}");
-    assert!(comparison.contains("  only get-then-del: foreign release"), "{comparison}");
+    assert!(comparison.contains("  all locks: ") && !comparison.contains("only v4"), "{comparison}");
+    assert!(comparison.contains("  only GET then DEL: foreign release"), "{comparison}");
     assert!(!explore(&["--lock", "token-lua", "-v"]).stdout.contains(heading));
 }
 
@@ -122,8 +122,8 @@ fn a_fault_class_that_no_lock_supports_is_an_input_error() {
 #[test]
 fn untested_property_is_not_a_success() {
     let output = locklab(&["explore", "basics/uncontended", "--faults", "none", "--property", "mutual-exclusion"]);
-    assert_eq!(output.code, Some(1), "{}", output.stdout);
-    assert!(output.stdout.starts_with("Not tested"), "{}", output.stdout);
+    assert_eq!(output.code, Some(3), "{}", output.stdout);
+    assert!(output.stdout.starts_with("Not judged"), "{}", output.stdout);
 }
 
 #[cfg(unix)]
@@ -131,7 +131,7 @@ fn untested_property_is_not_a_success() {
 fn interrupted_search_reports_partial_results() {
     let large = ["explore", GC_PAUSE, "--lock", "fenced", "--faults", "pause=2,crash=1,clock-step=2"];
     let stdout = super::terminal::interrupted_output(&[&large[..], &["--property", "no-stale-write"]].concat());
-    assert!(stdout.starts_with("Unknown: interrupted"), "{stdout}");
+    assert!(stdout.starts_with("Not judged: interrupted"), "{stdout}");
     assert!(stdout.lines().any(|line| line.starts_with("Unknown:") && line.contains("stale write")), "{stdout}");
 }
 
@@ -180,5 +180,5 @@ fn searches_a_custom_lock_definition() {
         .0;
     let fixed = search(&CUSTOM_LOCK.replace(release, script));
     assert_eq!(fixed.code, Some(0), "{}{}", fixed.stdout, fixed.stderr);
-    assert!(fixed.stdout.starts_with("No violations"), "{}", fixed.stdout);
+    assert!(fixed.stdout.starts_with("No damage"), "{}", fixed.stdout);
 }

@@ -48,12 +48,12 @@ fn help_is_a_command() {
 #[ignore = "slow; run by cargo xtask test slow"]
 fn every_verb_takes_a_lock() {
     let folder = Folder::new();
-    folder.assert_works("run v3", "(release/deletes-next-holder), with v3 (set-nx-ex)");
-    folder.assert_works("explore v3 --property mutual-exclusion", "with v3 (set-nx-ex)");
+    folder.assert_works("run v3", "(release/deletes-next-holder), with v3 SET NX EX");
+    folder.assert_works("explore v3 --property mutual-exclusion", "with v3 SET NX EX");
     folder.assert_works("compare v3 --faults pause", "data corrupted");
-    folder.assert_works("compare v3 v4 --faults pause", "v3 set-nx-ex  unsafe\nv4 token-lua  unsafe");
+    folder.assert_works("compare v3 v4 --faults pause", "v3 SET NX EX    unsafe\nv4 Lua release  unsafe");
     folder.assert_works("compare redlock etcd --faults long-work", "etcd");
-    folder.assert_works("review --lock v4 --faults alone", "token-lua");
+    folder.assert_works("review --lock v4 --faults alone", "v4 Lua release");
     folder.copy("docs/examples/our-lock.lock", "our.lock");
     folder.assert_works("compare our.lock --faults pause", "data corrupted");
 }
@@ -88,8 +88,8 @@ fn each_of_several_locks_means_the_scenario_that_it_means_alone() {
     );
     folder.assert_works("run v4 --lock watchdog", "(expiry/work-exceeds-ttl), with v5");
     assert!(folder.run("run v1 vs v4").2.contains("locklab compare setnx-del token-lua"));
-    folder.assert_works("run v1 vs v4", "2 locks in this scenario");
-    folder.assert_works("run --lock v1,v4", "2 locks in this scenario");
+    folder.assert_works("run v1 vs v4", "with 1 of 2 locks");
+    folder.assert_works("run --lock v1,v4", "with 1 of 2 locks");
 }
 
 #[test]
@@ -120,9 +120,9 @@ fn explain_knows_the_glossary() {
 #[test]
 fn a_file_has_the_run_that_the_text_shows_in_the_format_of_its_name() {
     let folder = Folder::new();
-    folder.assert_works("run gc-pause -o x.html", "with v4 (token-lua)");
+    folder.assert_works("run gc-pause -o x.html", "with v4 Lua release");
     let html = std::fs::read_to_string(folder.0.path().join("x.html")).unwrap();
-    assert!(html.contains("<svg") && html.contains("with v4 (token-lua)"), "{html}");
+    assert!(html.contains("<svg") && html.contains("with v4 Lua release"), "{html}");
     for name in ["x.png", "x.pdf"] {
         folder.assert_hints(&format!("run gc-pause -o {name}"), "use -o x.");
         assert!(!folder.0.path().join(name).exists());

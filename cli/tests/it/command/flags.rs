@@ -60,7 +60,7 @@ fn the_file_that_a_run_fixes_runs_without_harm_and_is_never_replaced() {
         let output = locklab(&arguments);
         assert_eq!((output.code, output.stdout.as_str()), (Some(0), ""), "{input}: {}", output.stderr);
         let fixed = locklab(&["run", &file]);
-        let is_intact = fixed.stdout.starts_with("Data intact") || fixed.stdout.contains("\nThe data is intact.");
+        let is_intact = fixed.stdout.starts_with("No damage");
         assert!(fixed.code == Some(0) && is_intact, "{input}: {}", fixed.stdout);
         assert_eq!(locklab(&arguments).code, Some(2));
     }

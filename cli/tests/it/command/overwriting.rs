@@ -10,7 +10,7 @@ fn read(path: &str) -> String {
 
 #[test]
 fn no_command_replaces_an_input_whatever_its_name() {
-    let code = replay_code(&locklab(&["run", GC_PAUSE, "--lock", "fenced"]));
+    let code = replay_code(&locklab(&["run", GC_PAUSE, "--lock", "fenced", "-v"]));
     let dir = tempfile::tempdir().unwrap();
     for (name, text) in [
         ("scenario.toml", "title = \"Unfinished".to_owned()),

@@ -10,8 +10,9 @@ fn report_body(result: &CommandOutput) -> String {
 #[test]
 fn replay_reproduces_the_run() {
     for extra_args in [&["--seed", "42"][..], &["--set", "ttl=12s", "--set", "B.starts=3s"]] {
-        let run = locklab(&[&["run", GC_PAUSE, "--lock", "fenced"], extra_args].concat());
-        let replayed = locklab(&["replay", &replay_code(&run)]);
+        let args = [&["run", GC_PAUSE, "--lock", "fenced"], extra_args].concat();
+        let (run, verbose) = (locklab(&args), locklab(&[&args[..], &["-v"]].concat()));
+        let replayed = locklab(&["replay", &replay_code(&verbose)]);
         assert_eq!((replayed.code, replayed.stderr.as_str()), (run.code, ""));
         assert_eq!(report_body(&replayed), report_body(&run));
     }
@@ -33,7 +34,7 @@ fn replay_code_embeds_a_custom_scenario() {
 fn diverging_replay_is_reported_with_a_note() {
     use locklab_core::replay::{Checksum, ReplayCode};
     let run = locklab(&["run", GC_PAUSE, "--lock", "fenced"]);
-    let mut tampered: ReplayCode = replay_code(&run).parse().unwrap();
+    let mut tampered: ReplayCode = replay_code(&locklab(&["run", GC_PAUSE, "--lock", "fenced", "-v"])).parse().unwrap();
     tampered.checksum = Checksum::new("another history");
     let replayed = locklab(&["replay", &tampered.to_string()]);
     assert_eq!(replayed.code, Some(0));

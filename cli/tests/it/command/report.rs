@@ -46,7 +46,7 @@ fn json_lists_the_violations_caused_by_a_pause() {
         verdicts(&report).into_iter().filter(|(_, verdict)| verdict == "violated").map(|(name, _)| name).collect();
     assert_eq!(violated, ["mutual-exclusion", "no-overrun", "no-stale-write", "no-lost-update"]);
     let run = &report["runs"][0];
-    assert_eq!((report["version"].as_u64(), run["expected"].as_bool()), (Some(1), Some(true)));
+    assert_eq!((report["version"].as_u64(), run["expected"].as_bool()), (Some(2), Some(true)));
     assert_eq!((run["scenario"].as_str(), run["lock"].as_str()), (Some("expiry/gc-pause"), Some("token-lua")));
     assert_eq!(run["metrics"]["overlap"].as_u64(), Some(2_000_000));
     assert_eq!(run["properties"][0]["evidence"][0]["from"].as_u64(), Some(10_100_000));
@@ -97,8 +97,8 @@ fn unmet_expectation_exits_with_1_and_lists_the_mismatch() {
     let result = locklab_with(&["run", "-", "--lock", "token-lua"], &[], text.as_bytes());
     assert_eq!(result.code, Some(1), "{}", result.stderr);
     assert!(
-        result.stdout.starts_with("Data corrupted: B's deposit was lost, but the scenario expects")
-            && result.stdout.ends_with("the scenario expects a different result\n"),
+        result.stdout.starts_with("Data corrupted: B's deposit was lost (the scenario expects")
+            && result.stdout.ends_with("the scenario expects a different result)\n"),
         "{}",
         result.stdout
     );
@@ -120,10 +120,10 @@ fn ineffective_fault_is_reported_in_every_format() {
         locklab(&[&args[..], extra_args].concat()).stdout
     };
     let text = run(&[]);
-    assert!(text.starts_with("Not fully tested: fault 1 had no effect\n"), "{text}");
-    assert!(text.contains("\nWarning:   fault 1 was not injected: \"A.renewed\" was never reached\n"), "{text}");
-    assert!(run(&["--lang", "zh"]).contains("故障 1 未注入"));
-    assert!(run(&["--format", "junit"]).contains("<failure "));
+    let line = "Not judged: A's pause never came, because the run did not reach \"A.renewed\"\n";
+    assert!(text.starts_with(line), "{text}");
+    assert!(run(&["--lang", "zh"]).contains("A 的暂停没有发生"));
+    assert!(run(&["--format", "junit"]).contains("<error "));
     let json: Value = serde_json::from_str(&run(&["--format", "json"])).unwrap();
     assert_eq!(json["runs"][0]["ineffective_faults"][0]["fault"], 1);
 }
@@ -133,15 +133,13 @@ fn batch_has_one_line_and_one_test_case_per_run() {
     let result = locklab(&["run", GC_PAUSE, "expiry/gc-pause", "--runs", "2"]);
     assert_eq!(result.code, Some(0));
     assert_eq!(
-        ["✗ expiry/gc-pause  token-lua", "✓ expiry/gc-pause  fenced"].map(|row| result.stdout.matches(row).count()),
+        ["✗ expiry/gc-pause  v4 Lua release", "✓ expiry/gc-pause  v6"].map(|row| result.stdout.matches(row).count()),
         [4, 4],
         "{}",
         result.stdout
     );
     assert!(
-        result.stdout.ends_with(
-            "\nData corrupted in 4 of 8 runs (4 with violations but no corruption). Expectations: all 8 met\n"
-        ),
+        result.stdout.ends_with("\nData corrupted in 4 of 8 runs (No damage: 4). Expectations: all 8 met\n"),
         "{}",
         result.stdout
     );
@@ -236,9 +234,9 @@ fn lang_flag_overrides_the_environment() {
 #[test]
 fn report_leads_with_one_of_three_conclusions() {
     let report = |extra: &[&str]| locklab(&[&["run", GC_PAUSE], extra].concat()).stdout;
-    let data_safe = "Data intact: A's late write was rejected, so 1 of 2 operations was not completed";
+    let data_safe = "No damage: A and B both held the lock, but the store rejected A's late write";
     assert!(report(&["--lock", "fenced"]).starts_with(data_safe));
-    assert!(report(&["--set", "ttl=60s", "--set", "pause=1s"]).starts_with("No violations\n"));
+    assert!(report(&["--set", "ttl=60s", "--set", "pause=1s"]).starts_with("No damage: B waited"));
     let text = report(&["-v"]);
     let sections =
         ["Data corrupted", "\nWhy:", "\nFix:", "\nTimeline\n", "\nViolation:", "\nMetrics\n", "\nKey point\n"];

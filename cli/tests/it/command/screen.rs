@@ -33,12 +33,12 @@ fn the_last_line_of_a_run_says_what_happened() {
         ("expiry/gc-pause", "Data corrupted: B's deposit was lost"),
         (
             "fencing/stale-token-rejected",
-            "Data intact: A's late write was rejected, so 1 of 2 operations was not completed",
+            "No damage: A and B both held the lock, but the store rejected A's late write",
         ),
         ("redlock/restart-without-persistence", "Lock failed: A and B both held the lock"),
-        ("one-global-lock", "No violations"),
-        ("expiry/short-pause", "Holder stalled: A was paused while holding the lock, and B waited 6 s"),
-        ("expiry/gc-pause --lock v4 --lock fenced", "2 locks in this scenario: 1 fails, 1 survives"),
+        ("one-global-lock", "No damage: D waited 7.5 s for the lock"),
+        ("expiry/short-pause", "No damage: B waited 6 s for the lock"),
+        ("expiry/gc-pause --lock v4 --lock fenced", "Data corrupted with 1 of 2 locks"),
         ("expiry/gc-pause --lock v4 --runs 50 --seed 1", "Data corrupted in 50 of 50 runs. Expectations: all 50 met"),
     ] {
         assert_eq!(last_line(&format!("run {scenario}")), expected);
@@ -50,15 +50,9 @@ fn the_last_line_of_a_run_says_what_happened() {
 fn a_conclusion_claims_no_more_than_the_runs_show() {
     for (command, expected) in [
         ("run expiry/gc-pause --lock v4 --set time_limit=14s", "Lock failed: A and B both held the lock"),
-        (
-            "run expiry/gc-pause --lock v4 --runs 2 --set time_limit=500ms",
-            "No verdict on the data from 2 runs (2 inconclusive)",
-        ),
-        (
-            "run expiry/gc-pause --lock v4 --runs 2 --set fault.1.at=A.renewed",
-            "Data intact in 2 of 2 runs (2 inconclusive)",
-        ),
-        ("compare --lock v4,redlock --faults failover", "token-lua corrupted data"),
+        ("run expiry/gc-pause --lock v4 --runs 2 --set time_limit=500ms", "Not judged in 2 of 2 runs"),
+        ("run expiry/gc-pause --lock v4 --runs 2 --set fault.1.at=A.renewed", "Not judged in 2 of 2 runs"),
+        ("compare --lock v4,redlock --faults failover", "v4 Lua release corrupted data"),
     ] {
         assert_eq!(last_line(command), expected);
     }
@@ -69,22 +63,16 @@ fn a_conclusion_claims_no_more_than_the_runs_show() {
 #[test]
 fn a_suite_reports_the_data_and_the_expectations_separately() {
     let last = last_line("run expiry/gc-pause basics/uncontended --lock v4");
-    assert_eq!(last, "Data corrupted in 1 of 2 runs. Expectations: all 2 met");
+    assert_eq!(last, "Data corrupted in 1 of 2 runs (No damage: 1). Expectations: all 2 met");
 }
 
 #[test]
 fn a_short_report_keeps_the_cause_the_fix_and_the_violations_but_does_not_narrate() {
     let [short, full] =
         [&[][..], &["-v"]].map(|flags| locklab(&[&["run", "sentinel/split-brain"], flags].concat()).stdout);
-    for text in [
-        "Why:",
-        "This happened only because",
-        "Key point",
-        "Fix:",
-        "locklab replay L1-",
-        "A to redis: SET lock A-1",
-        "!! lost update",
-    ] {
+    for text in
+        ["Why:", "This happened only because", "Key point", "Fix:", "A to redis: SET lock A-1", "!! lost update"]
+    {
         assert!(short.contains(text) && full.contains(text), "{text}\n{short}");
     }
     for text in [" 1. At ", "Root cause:", "Trigger:", "Metrics", "Tried:", "Free of:"] {
@@ -174,11 +162,11 @@ fn every_analysis_fits_and_ends_with_its_conclusion() {
             "review docs/examples/our-lock.lock",
             "1 defect, 2 warnings: docs/examples/our-lock.lock. To fix: check-then-act",
         ),
-        ("review v2", "2 defects, 2 warnings: setnx-expire"),
+        ("review v2", "2 defects, 2 warnings: v2 SETNX+EXPIRE"),
         ("explore expiry/gc-pause", "Data corrupted: A's deposit was lost (the worst of 2 locks)"),
-        ("explore basics/uncontended --lock v4", "The search found nothing within its bounds"),
-        ("compare --lock v4,v5 --faults long-work", "token-lua corrupted data"),
-        ("compare --lock v4 --faults pause", "token-lua: client pauses (GC): data corrupted in"),
+        ("explore basics/uncontended --lock v4", "No damage within the search bounds, but"),
+        ("compare --lock v4,v5 --faults long-work", "v4 Lua release corrupted data"),
+        ("compare --lock v4 --faults pause", "v4 Lua release: client pauses (GC): data corrupted in"),
         ("review expiry/gc-pause --set ruled_out=[] --lock v3,v5,fenced+fencing,etcd", "Broken: a pause of 15 s"),
     ] {
         let last = last_line(command);

@@ -15,7 +15,7 @@ fn a_reserved_client_name_comes_with_a_free_one() {
     let error = on_input("run", "client-named-node", &[]).stderr;
     assert!(error.contains("\"node-1\" is reserved for a server") && error.contains("\"app-node\""), "{error}");
     let renamed = on_input("run", "client-named-node", &["--set", "node.name=app-node"]).stdout;
-    assert!(renamed.starts_with("Data corrupted"), "{renamed}");
+    assert!(renamed.starts_with("Work repeated"), "{renamed}");
 }
 
 #[test]

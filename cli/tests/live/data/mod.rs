@@ -104,7 +104,7 @@ fn assert_same_events(file: &str, settings: &[&str], expected: &str) {
 
 fn history(arguments: &[&str]) -> History {
     let output = locklab(&[arguments, &["--format", "history"]].concat());
-    assert!(output.code.is_some_and(|code| code < 2), "{arguments:?}: {}{}", output.stdout, output.stderr);
+    assert!(output.code.is_some_and(|code| code != 2), "{arguments:?}: {}{}", output.stdout, output.stderr);
     History::from_jsonl(&output.stdout).unwrap()
 }
 

@@ -11,7 +11,7 @@ fn without_postgresql_its_data_is_simulated() {
     let (server, scenario) = (TestRedis::start(), BUYERS.replace("'redis'", "'postgresql'"));
     let missing = [("LOCKLAB_POSTGRESQL", "/no/such/folder")];
     let output = locklab_with(&["run", "-", "--redis", &url(server.port())], &missing, scenario.as_bytes());
-    assert_says(&output, &["No violations", "library and data in PostgreSQL. PostgreSQL is not installed."]);
+    assert_says(&output, &["No damage", "library and data in PostgreSQL. PostgreSQL is not installed."]);
 }
 
 #[test]

@@ -150,13 +150,9 @@ fn a_stall_of_locklab_that_outlasts_the_lease_is_inconclusive() {
     driver.set(Pid::from_child(&run)).unwrap();
     run.stdin.take().unwrap().write_all(BUYERS.replace("60s", "1s").as_bytes()).unwrap();
     assert_eq!(run.wait().unwrap().code(), Some(3));
-    assert!(std::fs::read_to_string(junit).unwrap().contains("<error message=\"Inconclusive"));
+    assert!(std::fs::read_to_string(junit).unwrap().contains("<error message=\"Not judged"));
     let saved = locklab(&["run", &history]);
-    assert!(
-        saved.code == Some(3) && saved.stdout.starts_with("Inconclusive: Locklab itself lagged"),
-        "{}",
-        saved.stdout
-    );
+    assert!(saved.code == Some(3) && saved.stdout.starts_with("Not judged: Locklab itself lagged"), "{}", saved.stdout);
 }
 
 #[test]
@@ -223,7 +219,7 @@ fn a_run_that_takes_far_too_long_ends_and_says_why() {
         }
     });
     let output = run(&BUYERS.replace("count = 2", "runs = 30").replace("500ms", "1ms"), &url, &[], 3);
-    assert_says(&output, &["Inconclusive: the run took far longer", "Locklab stopped the run after"]);
+    assert_says(&output, &["Not judged: the run took far longer", "Locklab stopped the run after"]);
 }
 
 #[test]
@@ -242,10 +238,7 @@ release:
     EXEC
 '''";
     let url = delay_proxy::start(server.port(), ROUND_TRIP, |_, _| {});
-    assert_says(
-        &run(&BUYERS.replace("'token-lua'", definition), &url, &[], 0),
-        &["No violations", "simulation agrees"],
-    );
+    assert_says(&run(&BUYERS.replace("'token-lua'", definition), &url, &[], 0), &["No damage", "simulation agrees"]);
     // Nothing wakes the waiter of a crashed holder, so the run ends as its simulation does.
     let stuck = BUYERS.replace("'token-lua'", &definition.replace("signal 30", "signal 0").replace(" PX {ttl_ms}", ""));
     let rival = "[[client]]\nname = 'B'\nstarts = '1s'\nwork = '1s'\n[[fault]]\ncrash = 'w'\nat = 'w.read'";

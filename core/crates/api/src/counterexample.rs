@@ -2,7 +2,7 @@
 //!
 //! A [`Counterexample`] is a violating run that a search found: its faults, its start times and its other choices.
 
-use locklab_checker::{Harm, OutdatedRead, Property};
+use locklab_checker::{OutdatedRead, Property, RunVerdict};
 use locklab_explain::RootCause;
 use locklab_history::choices::Choice;
 use locklab_history::time::{Span, Time};
@@ -29,11 +29,8 @@ pub struct CounterexampleReport {
     pub starts: Vec<(String, Span)>,
     /// The number of faults and scheduling changes, and the time at which the violation begins.
     pub cost: Cost,
-    /// Whether the lock is [stuck](Harm::Stuck) in this run.
-    #[serde(default)]
-    pub is_stuck: bool,
-    /// Whether the violation corrupts data in this run.
-    pub corrupts_data: bool,
+    /// The verdict that the violation calls for, unless that depends on what other runs do to the data.
+    pub verdict: Option<RunVerdict>,
     /// If the violation is a stale write and the data stays intact in this run, what protected the data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub harmless_because: Option<Text>,
@@ -95,8 +92,9 @@ impl StoredCounterexample {
                 what_happened: run.report.describe(property, &run.history).unwrap_or_else(|| property.violation()),
                 starts: moved_clients.iter().map(|it| (it.name.to_string(), it.starts.since(Time::START))).collect(),
                 cost: self.cost,
-                is_stuck: run.report.harms(&run.history.header).contains(&Harm::Stuck),
-                corrupts_data: run.report.corrupting_properties.contains(&property),
+                verdict: (run.report.verdict(property).violations().iter())
+                    .filter_map(|violation| RunVerdict::of_violation(violation, &run.history.header))
+                    .min(),
                 harmless_because: (property == Property::NoStaleWrite && run.report.corrupting_properties.is_empty())
                     .then(|| Text::join_clauses(run.report.protection(&run.history))),
                 outdated_read: run

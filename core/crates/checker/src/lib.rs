@@ -19,34 +19,33 @@
 //! Everything follows from the [`Verdict`] of each property, along two paths:
 //!
 //! ```text
-//! verdicts ─┬─▶ DataOutcome ──▶ RunVerdict ──▶ Ending ──▶ ResultMark    to report one run
-//!           └─▶ Harm ──▶ CellVerdict                                    to compare designs
+//! verdicts ─┬─▶ RunVerdict ──▶ Headline    to report one run
+//!           └─▶ Harm ──▶ CellVerdict       to find a fix, and to compare designs
 //! ```
 //!
-//! | Type | Says | Used for | A paused holder with a fencing token |
-//! | --- | --- | --- | --- |
-//! | [`DataOutcome`] | what happened to the data | the next step | `Intact` |
-//! | [`RunVerdict`] | also what the lock did | JSON and searches | `DataSafe` |
-//! | [`Ending`] | also why, and how far to trust it | headlines, colors and exit codes | `Guarded` |
-//! | `view::ResultMark` | the ending as one symbol | ladders and the scoreboard | `Passed` |
-//! | [`Harm`] | each thing that advice must cure | fixes and design reviews | none |
-//! | `compare::CellVerdict` | the worst harm that counts | tables of faults | `Safe` |
+//! | Type | Says | A paused holder with a fencing token |
+//! | --- | --- | --- |
+//! | [`DataOutcome`] | what happened to the data | `Intact` |
+//! | [`RunVerdict`] | the label, the color and the exit code | `NoDamage` |
+//! | [`Harm`] | each thing that advice must cure | none |
+//! | `compare::CellVerdict` | the worst harm that counts in a table of faults | `Safe` |
 //!
 //! A cell without harm is still not safe if its `DataOutcome` is unknown, or if the rival was held up.
 
 mod accounting;
 mod checker;
 mod conditional_updates;
+mod costs;
 mod coverage;
 mod coverage_tracker;
 mod data_outcome;
 mod data_session;
 mod dispatch;
-mod ending;
 mod event_query;
 mod evidence;
 mod harm;
 mod headline;
+mod hung_holder;
 mod ineffective_fault;
 mod lock_wait;
 mod messages;
@@ -58,8 +57,6 @@ mod properties;
 mod property;
 mod report;
 mod run_verdict;
-mod setback;
-mod setback_tracker;
 mod state;
 mod transit;
 mod unjudged;
@@ -74,9 +71,9 @@ pub use accounting::{
     refusal,
 };
 pub use checker::Checker;
+pub use costs::Costs;
 pub use coverage::{Coverage, Situation};
 pub use data_outcome::DataOutcome;
-pub use ending::{Doubt, Ending};
 pub use event_query::{event_names, happened, matching_events};
 pub use harm::{Harm, Target};
 pub use headline::Headline;
@@ -87,11 +84,10 @@ pub use properties::failed_request::FailedRequest;
 pub use property::Property;
 pub use report::{Report, check, check_trial};
 pub use run_verdict::RunVerdict;
-pub use setback::{Rejections, Setback};
 pub use state::RunState;
 pub use unjudged::{Action, OutdatedRead, unchecked_inputs};
 pub use unknown_name::UnknownName;
-pub use unused_lease::{Absence, Blockage, UnusedLease};
+pub use unused_lease::{AbandonedLease, Absence};
 pub use verdict::{Manner, Verdict, Violation};
 pub use work_wording::{describe_work_overlaps, work_name};
 

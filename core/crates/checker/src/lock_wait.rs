@@ -19,7 +19,7 @@ use locklab_history::{ActiveFault, ClientEvent, EventKind, FaultEvent, GrantEven
 use crate::RunState;
 use crate::state::Waiting;
 
-/// Every lock that polls loses some time. Less than this is not worth telling.
+/// Every lock that polls loses some time, so a slow poll loses at least this much.
 const MIN_OVERSLEPT: Span = Span::from_millis(500);
 
 /// A wait for a lock, from the request to the grant. It includes every acquire that the client repeats.

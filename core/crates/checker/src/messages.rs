@@ -3,7 +3,7 @@
 use locklab_history::{Access, EventKind, Guard, History, Outcome};
 use locklab_i18n::{Language, Text, tr};
 
-use super::{IneffectiveFault, Property, Report, RunVerdict, Situation, Verdict, Violation};
+use super::{Property, Report, Situation, Verdict, Violation};
 
 impl Report {
     /// Lists the kinds of violation in this run, such as "lease overrun, stale write". Empty if there are none.
@@ -93,31 +93,6 @@ impl Violation {
         match (self.property, self.grant) {
             (Property::NoDeadlock, None) => tr!("deadlock"),
             (property, _) => property.violation(),
-        }
-    }
-}
-
-impl RunVerdict {
-    /// Like [`RunVerdict::title`], but does not speak of data if the only `damage` is to work.
-    pub fn title_for(self, damage: &[Property]) -> Text {
-        if damage == [Property::NoOverlap] { tr!("Work not protected") } else { self.title() }
-    }
-
-    /// Returns the verdict as a short phrase, without what [`Report::headline`] adds.
-    pub fn title(self) -> Text {
-        match self {
-            RunVerdict::DataCorrupted => tr!("Data corrupted"),
-            RunVerdict::HalfDone => tr!("Half done"),
-            RunVerdict::RunsMissed => tr!("Job missed"),
-            RunVerdict::LockLeftBehind => tr!("Lock left behind"),
-            RunVerdict::RequestFailed => tr!("Request failed"),
-            RunVerdict::WorkWasted => tr!("Work wasted"),
-            RunVerdict::NotJudged => tr!("Not judged"),
-            RunVerdict::DataSafe => tr!("Lock failed, data intact"),
-            RunVerdict::LockViolated => tr!("Lock failed"),
-            RunVerdict::Unknown => tr!("Unknown"),
-            RunVerdict::NotTested => tr!("Not tested"),
-            RunVerdict::NoViolations => tr!("No violations"),
         }
     }
 }
@@ -269,19 +244,6 @@ impl Property {
             Property::NoOutdatedRead => {
                 tr!("No request calls or updates after another has changed a value that the first one only reads.")
             }
-        }
-    }
-}
-
-impl IneffectiveFault {
-    /// Describes why fault number `fault` had no effect. `stopped_target` names its target, if that was not running.
-    pub fn describe(fault: u32, trigger: &str, was_triggered: bool, stopped_target: Option<&str>) -> Text {
-        if let Some(name) = stopped_target {
-            tr!("fault {fault} had no effect: {name} was not running at \"{trigger}\"", fault, name, trigger)
-        } else if was_triggered {
-            tr!("fault {fault} had no effect: it found nothing to change at \"{trigger}\"", fault, trigger)
-        } else {
-            tr!("fault {fault} was not injected: \"{trigger}\" was never reached", fault, trigger)
         }
     }
 }

@@ -2,16 +2,17 @@
 
 use locklab_history::History;
 use locklab_history::time::{Span, Time};
+use locklab_history::wire::ClientId;
 use locklab_i18n::Text;
 use serde::{Deserialize, Serialize};
 
 use super::conditional_updates::has_only_conditional_updates;
 use super::metrics_collector::MetricsCollector;
 use super::pending_effect::has_pending_effect;
-use super::unused_lease::{UnusedLease, UnusedLeases, abandoned_intervals};
+use super::unused_lease::{AbandonedLease, AbandonedLeases, abandoned_intervals};
 use super::{
-    Accounting, Checker, Coverage, DataOutcome, FailedRequest, IneffectiveFault, Metrics, Property, RunVerdict,
-    Verdict, Violation,
+    Accounting, Checker, Coverage, FailedRequest, IneffectiveFault, Metrics, Property, RunVerdict, Verdict, Violation,
+    hung_holder,
 };
 
 /// The verdicts, violations and metrics of one run.
@@ -31,8 +32,8 @@ pub struct Report {
     pub metrics: Metrics,
     /// All violations, ordered by start time.
     pub violations: Vec<Violation>,
-    /// The periods in which nobody used a lease, ordered by start time.
-    pub unused_leases: Vec<UnusedLease>,
+    /// The periods in which a lease was abandoned, ordered by start time.
+    pub abandoned_leases: Vec<AbandonedLease>,
     /// The valid requests that failed, also those that a fault excuses, in the order of their obstacles.
     pub failed_requests: Vec<FailedRequest>,
     /// The scenario's faults that had no effect.
@@ -46,6 +47,12 @@ pub struct Report {
     /// Whether a time limit ended the run while an update or a call could still take effect.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub pending_effect: bool,
+    /// A client that hangs for good, while its lease stays and keeps another client out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hung_holder: Option<ClientId>,
+    /// Whether the lock failed and let an unprotected write through to the store, and yet there was no harm.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub data_survived: bool,
     /// Whether the data survived a failed lock because its conditional updates are correct in any order.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub only_conditional_updates: bool,
@@ -80,61 +87,60 @@ pub fn check(history: &History) -> Report {
 pub fn check_trial(history: &History) -> Report {
     let mut header = history.header.clone();
     header.clients.iter_mut().for_each(|client| client.repeats_acquire = false);
-    let mut report = check_with(Checker::new(&header, Property::searchable()), history);
-    let skipped = Property::ALL.into_iter().filter(|property| property.is_about_workload());
-    report.verdicts.extend(skipped.map(|property| (property, Verdict::NotApplicable)));
-    report
+    check_with(Checker::new(&header, Property::searchable()), history)
 }
 
 fn check_with(mut checker: Checker, history: &History) -> Report {
     let mut collector = MetricsCollector::new(&history.header);
-    let mut unused_leases = UnusedLeases::default();
+    let mut abandoned_leases = AbandonedLeases::default();
     for event in &history.events {
         if event.at > checker.state().now {
             collector.elapse(checker.state(), event.at);
-            unused_leases.elapse(checker.state(), event.at);
+            abandoned_leases.elapse(checker.state(), event.at);
             checker.advance(event.at);
         }
         collector.step(checker.state(), event);
-        unused_leases.step(checker.state(), &event.kind);
+        abandoned_leases.step(checker.state(), &event.kind);
         checker.step(event);
     }
     let mut verdicts = checker.verdicts();
     if checker.state().is_cut_off() {
         mark_open(&checker, &mut verdicts);
     }
+    let unchecked = Property::ALL.into_iter().filter(|property| verdicts.iter().all(|(it, _)| it != property));
+    verdicts.extend(Vec::from_iter(unchecked.map(|property| (property, Verdict::NotApplicable))));
     let mut violations: Vec<Violation> =
         verdicts.iter().flat_map(|(_, verdict)| verdict.violations()).cloned().collect();
     violations.sort_by_key(|violation| (violation.from, violation.event, violation.property));
-    let unused_leases = unused_leases.finish(checker.state());
-    let metrics = Metrics { orphan_intervals: abandoned_intervals(&unused_leases), ..collector.finish(&checker) };
-    let ineffective_faults = IneffectiveFault::find_all(history);
-    let coverage = checker.coverage();
-    let corrupting_properties = checker.corrupting_properties();
-    let data = DataOutcome::new(history, &verdicts, &corrupting_properties);
-    let run_verdict = RunVerdict::new(history, &verdicts, data, &coverage);
+    let abandoned_leases = abandoned_leases.finish(checker.state());
+    let metrics = Metrics { orphan_intervals: abandoned_intervals(&abandoned_leases), ..collector.finish(&checker) };
     let accounting = checker.accountant().map(|it| it.settlement().accounting.clone()).unwrap_or_default();
-    let only_conditional_updates =
-        run_verdict == RunVerdict::DataSafe && has_only_conditional_updates(&history.header, &accounting);
-    Report {
-        run_verdict,
+    let mut report = Report {
+        run_verdict: RunVerdict::NotJudged,
         verdicts,
-        corrupting_properties,
+        corrupting_properties: checker.corrupting_properties(),
         accounting,
-        coverage,
+        coverage: checker.coverage(),
         metrics,
         violations,
-        unused_leases,
+        abandoned_leases,
         failed_requests: checker.failed_requests().to_vec(),
-        ineffective_faults,
+        ineffective_faults: IneffectiveFault::find_all(history),
         untracked: history.header.untracked().cloned(),
         still_waiting: checker
             .state()
             .iter_clients()
             .any(|(_, client)| client.waiting.is_some() || client.data.is_awaiting_reply),
         pending_effect: has_pending_effect(history),
-        only_conditional_updates,
-    }
+        hung_holder: hung_holder::find(history),
+        data_survived: false,
+        only_conditional_updates: false,
+    };
+    report.data_survived = report.has_data_survived(history);
+    report.only_conditional_updates =
+        report.data_survived && has_only_conditional_updates(&history.header, &report.accounting);
+    report.run_verdict = report.judge(&history.header);
+    report
 }
 
 /// Marks as open (without an end) the violations that would have gone on if the run had lasted another microsecond.

@@ -1,108 +1,133 @@
-//! The overall verdict of a run.
+//! The verdict of a run, which decides its label, its color and its exit code.
 
 use locklab_history::wire::LockId;
-use locklab_history::{EndReason, EventKind, History};
+use locklab_history::{EndReason, EventKind, Header, History};
+use locklab_i18n::{Text, tr};
 use serde::{Deserialize, Serialize};
 
-use super::{Coverage, DataOutcome, Manner, Property, RunState, Situation, Verdict};
+use super::{DataOutcome, Harm, Property, Report, RunState, Situation, Verdict, Violation};
 
-/// The overall verdict of a run. It describes this run only; use a search to cover other timings.
+/// The verdict of a run or a search. It never depends on what a scenario expects.
 ///
-/// Verdicts sort from worst to best, so `min` picks the worst.
+/// Verdicts sort from worst to best, and the worst that fits applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RunVerdict {
-    /// Data was lost, the stock was oversold, or an effect happened twice.
+    /// Stored data is wrong, a limit is exceeded, or a refused request made its call.
     DataCorrupted,
-    /// An operation has some of its effects and not the others.
-    HalfDone,
-    /// A lock has outlived its holder for good, or for two scheduled runs in a row.
-    LockLeftBehind,
-    /// Scheduled runs of a job never took effect. That corrupts nothing.
-    RunsMissed,
-    /// A valid request failed, and no fault was needed for that.
-    RequestFailed,
-    /// Work was done more often than necessary. That damages nothing, so a deadlock takes precedence.
-    WorkWasted,
-    /// No harm was found, but a request acted on an [outdated value](super::OutdatedRead), which may or may not matter.
+    /// There is a deadlock, a lock that was [left behind](Harm::LeftBehind), or a [hung holder](Report::hung_holder).
+    LockStuck,
+    /// A job or a call ran twice, work was wasted, or work that must run alone overlapped.
+    WorkRepeated,
+    /// A request is half done or fails also without a fault, or a job was missed.
+    WorkNotDone,
+    /// Nobody could get the lock, or else it broke, and the run shows nothing about the data.
+    LockFailed,
+    /// A fault had no effect, a read was outdated, the run is undecided or untested, or a live run lagged.
     NotJudged,
-    /// A property was violated and a write arrived that the lock did not protect, but the data stayed intact.
-    DataSafe,
-    /// A property was violated, and the run is no evidence about the data: it was cut short, or the data was never
-    /// at risk.
-    LockViolated,
-    /// No violation was found, but the run ended before every property could be decided.
-    Unknown,
-    /// No violation was found, but no property was tested, for example because no client acquired the lock.
-    NotTested,
-    /// Some properties were tested, and they all hold.
-    NoViolations,
+    /// None of the above.
+    NoDamage,
 }
 
 impl RunVerdict {
-    pub(super) fn new(
-        history: &History,
-        verdicts: &[(Property, Verdict)],
-        data: DataOutcome,
-        coverage: &Coverage,
-    ) -> RunVerdict {
-        let all = || verdicts.iter().map(|(_, verdict)| verdict);
-        if data == DataOutcome::Corrupted {
-            RunVerdict::DataCorrupted
-        } else if data == DataOutcome::HalfDone {
-            RunVerdict::HalfDone
-        } else if is_violated(verdicts, Property::NoLockLeftBehind) && !is_stuck(verdicts) {
-            RunVerdict::LockLeftBehind
-        } else if is_violated(verdicts, Property::NoMissedRun) {
-            RunVerdict::RunsMissed
-        } else if is_violated(verdicts, Property::NoFailedRequest) && !is_stuck(verdicts) {
-            RunVerdict::RequestFailed
-        } else if is_violated(verdicts, Property::NoWastedWork) && !is_stuck(verdicts) {
-            RunVerdict::WorkWasted
-        } else if is_violated(verdicts, Property::NoOutdatedRead) && !is_stuck(verdicts) {
-            RunVerdict::NotJudged
-        } else if all().any(Verdict::is_violated) {
-            let is_intact =
-                matches!(data, DataOutcome::Intact | DataOutcome::IntactSoFar) && !was_cut_off_at_work(history);
-            let was_at_risk = coverage.has_reached(Situation::DataAtRisk);
-            if is_intact && was_at_risk { RunVerdict::DataSafe } else { RunVerdict::LockViolated }
-        } else if all().any(|verdict| *verdict == Verdict::Unknown) {
-            RunVerdict::Unknown
-        } else if verdicts.iter().all(|(it, verdict)| {
-            *verdict != Verdict::Holds || *it == Property::NoOutdatedRead || it.is_about_workload()
-        }) {
-            // That a value was still the latest in this one timing, or that nobody gave up, is no test of anything.
-            RunVerdict::NotTested
-        } else {
-            RunVerdict::NoViolations
+    /// Returns the verdict that `violation` calls for, or `None` if that depends on what became of the data.
+    pub fn of_violation(violation: &Violation, header: &Header) -> Option<RunVerdict> {
+        let is_call_or_job = violation.cell.is_none_or(|cell| header.resource_of(cell).kind.has_shared_runs());
+        Some(match (Harm::of(violation, header), violation.property) {
+            (_, Property::ExactlyOnce) if is_call_or_job => RunVerdict::WorkRepeated,
+            (_, Property::NoOverlap) | (Some(Harm::Waste), _) => RunVerdict::WorkRepeated,
+            (Some(Harm::Damage(_)), _) => RunVerdict::DataCorrupted,
+            (Some(Harm::Stuck | Harm::LeftBehind), _) => RunVerdict::LockStuck,
+            (Some(Harm::HalfDone(_) | Harm::MissedRun | Harm::FailedRequest), _) => RunVerdict::WorkNotDone,
+            (None, Property::Progress | Property::Available) => RunVerdict::LockFailed,
+            (None, Property::NoOutdatedRead) => RunVerdict::NotJudged,
+            (None, _) => return None,
+        })
+    }
+
+    /// Returns the label, such as "Data corrupted".
+    pub fn title(self) -> Text {
+        match self {
+            RunVerdict::DataCorrupted => tr!("Data corrupted"),
+            RunVerdict::LockStuck => tr!("Lock stuck"),
+            RunVerdict::WorkRepeated => tr!("Work repeated"),
+            RunVerdict::WorkNotDone => tr!("Work not done"),
+            RunVerdict::LockFailed => tr!("Lock failed"),
+            RunVerdict::NotJudged => tr!("Not judged"),
+            RunVerdict::NoDamage => tr!("No damage"),
         }
     }
 
-    /// Returns whether at least one property was violated.
-    pub fn is_violation(self) -> bool {
-        matches!(
-            self,
-            RunVerdict::DataCorrupted
-                | RunVerdict::HalfDone
-                | RunVerdict::LockLeftBehind
-                | RunVerdict::RunsMissed
-                | RunVerdict::RequestFailed
-                | RunVerdict::WorkWasted
-                | RunVerdict::NotJudged
-                | RunVerdict::DataSafe
-                | RunVerdict::LockViolated
-        )
+    /// Returns whether this is a failure, which has exit code 1.
+    pub fn is_failure(self) -> bool {
+        self < RunVerdict::NotJudged
     }
 }
 
-/// Returns whether there is a deadlock that no database has ended.
-pub(super) fn is_stuck(verdicts: &[(Property, Verdict)]) -> bool {
-    let mut violations = verdicts.iter().flat_map(|(_, verdict)| verdict.violations());
-    violations.any(|it| it.property == Property::NoDeadlock && it.manner != Some(Manner::EndedByDatabase))
-}
+impl Report {
+    /// Returns whether the run passes as a test, unless its scenario expects something else.
+    pub fn passes(&self) -> bool {
+        self.run_verdict == RunVerdict::NoDamage
+    }
 
-fn is_violated(verdicts: &[(Property, Verdict)], property: Property) -> bool {
-    verdicts.iter().any(|(other, verdict)| *other == property && verdict.is_violated())
+    /// Returns the verdict that the violations of `property` call for, if it has any.
+    pub fn verdict_of(&self, property: Property, header: &Header) -> Option<RunVerdict> {
+        let otherwise = if self.data_survived { RunVerdict::NoDamage } else { RunVerdict::LockFailed };
+        let violations = self.verdict(property).violations().iter();
+        violations.map(|violation| RunVerdict::of_violation(violation, header).unwrap_or(otherwise)).min()
+    }
+
+    /// Returns the verdict for what went wrong, if anything did, without regard to what the run failed to test.
+    pub fn verdict_of_violations(&self, header: &Header) -> Option<RunVerdict> {
+        let verdicts = self.violated().filter_map(|property| self.verdict_of(property, header));
+        verdicts.chain(self.hung_holder.map(|_| RunVerdict::LockStuck)).min()
+    }
+
+    /// Returns whether nothing was violated, but the run ended before every property could be decided.
+    pub fn is_undecided(&self) -> bool {
+        self.violations.is_empty() && self.verdicts.iter().any(|(_, verdict)| *verdict == Verdict::Unknown)
+    }
+
+    /// Returns whether the run tested no property, for example because no client acquired the lock.
+    pub fn is_untested(&self) -> bool {
+        // That a value was still the latest in this one timing, or that nobody gave up, is no test of anything.
+        let is_no_test = |property: Property| property == Property::NoOutdatedRead || property.is_about_workload();
+        self.verdicts.iter().all(|(property, verdict)| match verdict {
+            Verdict::Holds => is_no_test(*property),
+            Verdict::NotTested | Verdict::NotApplicable => true,
+            Verdict::Violated { .. } | Verdict::Unknown => false,
+        })
+    }
+
+    /// Returns whether the [data survived](Report::data_survived) by design, and not by luck: the store rejected every
+    /// stale write, or got only conditional updates.
+    pub fn is_guarded(&self) -> bool {
+        // With tokens that are out of order, it is luck that the guard rejected the right write.
+        let has_rejected_all = self.metrics.rejected_writes > 0
+            && self.metrics.stale_writes == 0
+            && !self.verdict(Property::FencingMonotonic).is_violated();
+        self.data_survived && (has_rejected_all || self.only_conditional_updates)
+    }
+
+    /// Computes [`Report::run_verdict`] from the other fields.
+    pub(super) fn judge(&self, header: &Header) -> RunVerdict {
+        if header.inconclusive().is_some() {
+            return RunVerdict::NotJudged;
+        }
+        let is_in_doubt =
+            self.is_undecided() || self.is_untested() || self.pending_effect || !self.ineffective_faults.is_empty();
+        let at_best = if is_in_doubt { RunVerdict::NotJudged } else { RunVerdict::NoDamage };
+        self.verdict_of_violations(header).map_or(at_best, |verdict| verdict.min(at_best))
+    }
+
+    /// Computes [`Report::data_survived`] from the other fields.
+    pub(super) fn has_data_survived(&self, history: &History) -> bool {
+        !self.violations.is_empty()
+            && self.harms(&history.header).is_empty()
+            && self.coverage.has_reached(Situation::DataAtRisk)
+            && matches!(self.data_outcome(history), DataOutcome::Intact | DataOutcome::IntactSoFar)
+            && !was_cut_off_at_work(history)
+    }
 }
 
 /// Returns whether a limit ended the run while a client was in the critical section, and so could still have written.

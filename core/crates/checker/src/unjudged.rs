@@ -9,7 +9,7 @@ use locklab_history::Header;
 use locklab_i18n::{Text, tr};
 use serde::{Deserialize, Serialize};
 
-use super::{Checker, Property, Report, RunVerdict, Violation};
+use super::{Checker, Property, Report, Violation};
 
 /// A violation of [`Property::NoOutdatedRead`], in the names of its run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -113,8 +113,7 @@ impl Report {
     /// Says what the run leaves unjudged, apart from what its headline says. `None` if no client has inputs.
     pub fn unchecked(&self, header: &Header) -> Option<Text> {
         Some(match self.outdated_read(header) {
-            Some(read) if self.run_verdict == RunVerdict::NotJudged => read.hint(),
-            Some(read) => read.sentences(),
+            Some(read) => read.hint(),
             None => tr!(
                 "Locklab does not judge {question}. In this run, no client acted on an outdated value.",
                 question = unchecked_inputs(header)?

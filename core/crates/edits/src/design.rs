@@ -78,7 +78,7 @@ impl Design {
     /// Returns the indexes of the file's faults that have no counterpart on this design's servers.
     pub fn dropped_faults(&self) -> Vec<usize> {
         let dropped = self.adaptations.iter().filter_map(|adaptation| match adaptation {
-            Adaptation::FaultDropped { fault } => Some(*fault as usize - 1),
+            Adaptation::FaultDropped { fault, .. } => Some(*fault as usize - 1),
             _ => None,
         });
         dropped.collect()

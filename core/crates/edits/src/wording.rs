@@ -119,7 +119,7 @@ pub fn instruction(current: &Design, design: &Design, edit: &Edit) -> Text {
         Edit::Reset(key) if key == "on_acquire_failure" => tr!("stop if the lock is not acquired"),
         Edit::Reset(key) if key == "wait" => tr!("wait for the lock instead of giving up"),
         Edit::Reset(key) if key == "on_resource_timeout" => tr!("stop if a request times out"),
-        Edit::Reset(key) => tr!("go back to the default for `{key}`", key),
+        Edit::Reset(key) => tr!("remove the setting `{key}`", key),
         Edit::Lock(new) if new.is_no_op() => tr!("remove the lock"),
         Edit::Lock(new) if !current.takes_lock() => tr!("lock with {new}", new = new_lock_name(new)),
         // Between two quorum locks, what matters is the number of nodes.
@@ -166,11 +166,7 @@ pub fn removed_parameter(current: &Design, design: &Design) -> Option<Text> {
     design.edits.iter().find_map(|edit| {
         let Edit::Reset(key) = edit else { return None };
         let parameter = current.lock.parameter(key).ok().filter(|_| current.lock.is_built_in())?;
-        Some(tr!(
-            "`{key}` models a setting or a version of your library. Its description is: \"{meaning}\"",
-            key,
-            meaning = parameter.summary
-        ))
+        Some(tr!("`{key}` stands for this behavior of your library: \"{meaning}\"", key, meaning = parameter.summary))
     })
 }
 
@@ -210,7 +206,7 @@ pub fn obstacle(kind: EditKind) -> Text {
     match kind {
         EditKind::CallKey => tr!("the third party accepts no idempotency key"),
         EditKind::DurableStore => tr!("the data cannot move to another store"),
-        EditKind::Atomic => tr!("the check and the update do not fit in one statement"),
+        EditKind::Atomic => tr!("you cannot make the update one statement"),
         EditKind::Guard(guard) => tr!("you cannot add {guard}", guard = guard.wording().title),
         EditKind::UniqueIndex => tr!("you cannot add a unique index"),
         EditKind::LockParent => tr!("there is no parent row to lock"),
@@ -235,15 +231,6 @@ pub fn join_with_and(mut clauses: Vec<Text>) -> Text {
         }
         only => only.unwrap_or_default(),
     }
-}
-
-/// Makes a clause the start of a sentence.
-pub fn capitalized(clause: &Text) -> Text {
-    let mut english = clause.english().to_owned();
-    if let Some(first) = english.get_mut(..1) {
-        first.make_ascii_uppercase();
-    }
-    Text::new(english, clause.chinese())
 }
 
 /// Returns a clause for each edit. The two kinds of idempotency key share one.

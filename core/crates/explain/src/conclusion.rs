@@ -6,7 +6,6 @@ use locklab_checker::{
     Manner, Metrics, OutdatedRead, Property, Report, RunState, Verdict, Violation, describe_work_overlaps, effect_name,
 };
 use locklab_history::time::{Span, Time};
-use locklab_history::wire::ClientId;
 use locklab_history::{Guard, Header, History};
 use locklab_i18n::{Text, tr};
 
@@ -18,10 +17,8 @@ use super::{Sentence, names};
 /// `state` is the state at the end of the run.
 pub fn summarize(history: &History, report: &Report, scope: &Scope, state: &RunState) -> Vec<Sentence> {
     let Report { verdicts, metrics, .. } = report;
-    if scope.primary.is_empty() {
-        let first = [no_violations(&history.header, verdicts, metrics)];
-        let texts = first.into_iter().chain(orphaned_lock(metrics)).chain(unserved_waiter(&history.header, state));
-        return texts.map(|text| Sentence::new(history, history.events.len(), text)).collect();
+    if scope.primary.is_empty() && report.hung_holder.is_none() {
+        return vec![Sentence::new(history, history.events.len(), no_violations(&history.header, verdicts, metrics))];
     }
     let summaries = verdicts.iter().filter_map(|(_, verdict)| {
         let violation = verdict.violations().first()?;
@@ -30,40 +27,6 @@ pub fn summarize(history: &History, report: &Report, scope: &Scope, state: &RunS
         Some(Sentence::new(history, start.min(violation.event), text))
     });
     summaries.collect()
-}
-
-/// Orphaned locks and waits up to this duration are treated as normal latency.
-const MIN_NOTABLE_DURATION: Span = Span::from_secs(1);
-
-/// Describes the longest period in which the lock was held but unused.
-fn orphaned_lock(metrics: &Metrics) -> Option<Text> {
-    // On a tie, prefer the earliest period: it is the most likely to have blocked a client.
-    let periods = metrics.orphan_intervals.iter().map(|&(from, until)| from..until);
-    let longest = periods.rev().max_by_key(|period| period.end.since(period.start))?;
-    let from = longest.start;
-    let until = longest.end;
-    (until.since(from) > MIN_NOTABLE_DURATION).then(|| {
-        let until = if until == Time::NEVER { tr!("the end of the run") } else { tr!("{until}", until) };
-        tr!("However, the lock remained held from {from} to {until} while its holder was not using it.", from, until)
-    })
-}
-
-/// A client that is waiting for the lock.
-struct Waiter {
-    id: ClientId,
-    since: Time,
-}
-
-/// Describes a client that was still waiting when the run ended.
-fn unserved_waiter(header: &Header, state: &RunState) -> Option<Text> {
-    let unserved = state.iter_clients().find_map(|(id, client)| Some(Waiter { id, since: client.waiting?.since }))?;
-    (state.now.since(unserved.since) > MIN_NOTABLE_DURATION).then(|| {
-        tr!(
-            "{waiter} started waiting for the lock at {since} and had not acquired it when the run ended.",
-            waiter = names::client(header, unserved.id),
-            since = unserved.since
-        )
-    })
 }
 
 /// Summarizes `all` violations of one property.

@@ -30,13 +30,13 @@ mod lock;
 mod mitigation;
 pub mod names;
 mod narrative;
+mod obstacle;
 mod rejection;
 mod scope;
 
 mod sentence;
 pub use sentence::Sentence;
 
-mod setback;
 mod statement;
 mod tolerance;
 mod trace;
@@ -60,8 +60,9 @@ const MAX_SENTENCES: usize = 24;
 pub struct Explanation {
     /// See [`root_causes`].
     pub causes: Vec<RootCause>,
-    /// What led to the run's [setback](Report::setback), if the history shows more than the headline.
-    pub setback: Option<Text>,
+    /// What held clients up, for a run without a violation.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub obstacles: Vec<Text>,
     /// Why a guard rejected operations that were never completed, unless the causes tell that.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub rejections: Vec<Text>,
@@ -73,13 +74,16 @@ pub struct Explanation {
 }
 
 impl Explanation {
-    /// Returns a paragraph for each cause of a violation, in the order of the events, or else the setback's.
+    /// Returns a paragraph for each cause of a violation, in the order of the events, or else the obstacles.
+    ///
+    /// A violation whose cause is not known has none.
     pub fn stories(&self) -> Vec<Text> {
         let mut causes: Vec<&RootCause> = self.causes.iter().filter(|cause| !cause.properties.is_empty()).collect();
         if causes.is_empty() {
-            return self.rejections.iter().chain(&self.setback).chain(&self.unstarted).cloned().collect();
+            return self.rejections.iter().chain(&self.obstacles).chain(&self.unstarted).cloned().collect();
         }
         causes.sort_by_key(|cause| cause.event);
+        causes.retain(|cause| cause.kind != CauseKind::Unexplained);
         let main = self.main_cause();
         // A trigger is about its own violation, and would interrupt the account of the rejections.
         let stories = causes.into_iter().map(|cause| match &cause.short_trigger {
@@ -114,17 +118,12 @@ pub fn explain(history: &History, report: &Report) -> Explanation {
     let conclusion = conclusion::summarize(history, report, &scope, &explainer.state);
     let mut steps = truncate(explainer.sentences, scope.primary.is_empty());
     steps.extend(conclusion);
-    steps.extend(report.ineffective_faults.iter().map(|fault| {
-        let note =
-            tr!("Note: {reason}. This run does not show whether the lock tolerates that fault.", reason = fault.reason);
-        Sentence::new(history, history.events.len(), note)
-    }));
-    let setback = report.setback(history).and_then(|setback| setback::explain(&trace, report, setback));
+    let obstacles = if report.violations.is_empty() { obstacle::explain(&trace, report) } else { Vec::new() };
     let unstarted = unstarted::explain(&trace, &report.accounting.unstarted)
         .filter(|_| !report.misses_only_starts())
         .map(|(_, text)| text);
     let rejections = rejection::explain(&trace, report, &causes);
-    Explanation { causes, setback, rejections, unstarted, steps }
+    Explanation { causes, obstacles, rejections, unstarted, steps }
 }
 
 /// Returns the causes of the violations in `report`: one per kind and operation. The causes of damage to the data

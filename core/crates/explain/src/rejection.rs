@@ -5,7 +5,7 @@ use locklab_history::{Access, NEVER, Outcome};
 use locklab_i18n::{Text, tr};
 
 use crate::trace::{Hold, MisorderedAcquires, Request, Trace};
-use crate::{RootCause, setback};
+use crate::{RootCause, obstacle};
 
 /// What was wrong with a rejected request.
 pub enum Reason<'t, 'a> {
@@ -73,7 +73,7 @@ fn describe_low_token(trace: &Trace, violation: &Violation) -> Option<Text> {
     Some(match trace.data_loss(earlier.start.min(later.start)..violation.event) {
         Some(_) => tr!(
             "The fencing counter had reached {old}, but restarted at {new} when its server lost data. The store \
-             rejects even valid holders until the counter catches up with the highest token that it has seen.",
+             then rejected a holder whose lease was valid.",
             old,
             new
         ),
@@ -84,7 +84,7 @@ fn describe_low_token(trace: &Trace, violation: &Violation) -> Option<Text> {
 /// Says who changed the value under a rejected write, and how often its client tried.
 pub fn describe_conflict(trace: &Trace, rejected: Request) -> Text {
     let write = rejected.effect;
-    if let Some(reason) = setback::explain_rejection(trace, write.client, write.id) {
+    if let Some(reason) = obstacle::explain_rejection(trace, write.client, write.id) {
         return reason;
     }
     let name = trace.name(write.client);

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use locklab_i18n::Text;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -68,13 +69,18 @@ pub enum EventKind {
     Fault(FaultEvent),
     /// The scenario's fault number `fault` (starting at 1) had no effect. `at` is the text of its trigger. If
     /// `triggered` is false, the trigger never occurred; otherwise it did, but the fault had no target.
-    /// `stopped_target` is set if that is because this machine was not running.
+    /// `stopped_target` is set if that is because this machine was not running, and `finished_target` if this client
+    /// had finished. `name` is a phrase such as "A's pause".
     IneffectiveFault {
         fault: u32,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        name: Option<Box<Text>>,
         at: Arc<str>,
         triggered: bool,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         stopped_target: Option<Machine>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        finished_target: Option<ClientId>,
     },
     /// A machine's wall clock now differs from global time by `offset` microseconds.
     Clock { machine: Machine, offset: i64 },

@@ -32,9 +32,11 @@ pub(super) fn check_ids(event: &EventKind, header: &Header) -> Result {
             ids.machine(subject).and(peer.map_or(Ok(()), |peer| ids.machine(peer)))
         }
         EventKind::Clock { machine, .. } => ids.machine(*machine),
-        EventKind::IneffectiveFault { stopped_target, .. } => {
-            stopped_target.map_or(Ok(()), |target| ids.machine(target))
-        }
+        EventKind::IneffectiveFault { stopped_target, finished_target, .. } => stopped_target
+            .iter()
+            .copied()
+            .chain(finished_target.map(Machine::Client))
+            .try_for_each(|it| ids.machine(it)),
         EventKind::End(_) => Ok(()),
     }
 }

@@ -206,8 +206,7 @@ msgstr ""
 
     #[test]
     fn a_latin_argument_is_set_off_from_chinese() {
-        let filled =
-            |template, name: &str| fill(template, &[("name", &name)], Language::Chinese).finish(Language::Chinese);
+        let filled = |template, name: &str| fill(template, &[("name", &name)], Language::Chinese);
         assert_eq!(filled("导致{name}出错", "`orders`"), "导致 `orders` 出错");
         assert_eq!(filled("导致{name}出错", "余额"), "导致余额出错");
         assert_eq!(filled("未知的 `{name}`", "余额"), "未知的 `余额`");

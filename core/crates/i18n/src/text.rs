@@ -45,6 +45,15 @@ impl Text {
         })
     }
 
+    /// Makes a clause the start of a sentence.
+    pub fn capitalized(&self) -> Text {
+        let mut english = self.english().to_owned();
+        if let Some(first) = english.get_mut(..1) {
+            first.make_ascii_uppercase();
+        }
+        Text::new(english, self.chinese())
+    }
+
     /// Returns the English text.
     pub fn english(&self) -> &str {
         &self.en

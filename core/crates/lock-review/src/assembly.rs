@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use locklab_api::CoverageReport;
-use locklab_checker::{Coverage, Property, RunVerdict};
+use locklab_checker::{Coverage, Property};
 use locklab_explain::{CauseClass, CauseKind};
 use locklab_history::{ClientEvent, Event, EventKind, History, LockEvent, LockFailure, Script};
 use locklab_i18n::Text;
@@ -232,7 +232,7 @@ fn fencing(review: &Review, findings: &[Finding]) -> Fencing {
         Fencing::Unreliable
     } else if review.header().is_some_and(|header| header.guarantees.fencing) {
         Fencing::Provided
-    } else if witnesses.any(|witness| witness.report.run_verdict == RunVerdict::DataCorrupted) {
+    } else if witnesses.any(|witness| !witness.report.corrupting_properties.is_empty()) {
         Fencing::Needed
     } else {
         Fencing::NotShown

@@ -83,6 +83,26 @@ impl FaultType {
         }
     }
 
+    /// Returns a noun for one fault of this type, such as "script flush".
+    pub fn noun(self) -> Text {
+        match self {
+            FaultType::Pause => tr!("fault" => "pause"),
+            FaultType::Crash => tr!("fault" => "crash"),
+            FaultType::Failover | FaultType::Promote => tr!("fault" => "failover"),
+            FaultType::Partition => tr!("fault" => "partition"),
+            FaultType::Reset => tr!("fault" => "connection reset"),
+            FaultType::RefuseWrites => tr!("fault" => "refusal of writes"),
+            FaultType::Drop => tr!("fault" => "lost message"),
+            FaultType::Delay => tr!("fault" => "late message"),
+            FaultType::Duplicate => tr!("fault" => "duplicate message"),
+            FaultType::Clock => tr!("fault" => "clock change"),
+            FaultType::Slow => tr!("fault" => "slowdown"),
+            FaultType::Evict => tr!("fault" => "eviction"),
+            FaultType::FlushScripts => tr!("fault" => "script flush"),
+            FaultType::Command => tr!("fault" => "operator's command"),
+        }
+    }
+
     /// Returns the key as it is written on the command line and in ids, such as `flush-scripts`.
     pub fn name(self) -> String {
         self.key().replace('_', "-")

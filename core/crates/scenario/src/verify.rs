@@ -1,6 +1,6 @@
 //! Checks a run against its scenario's `[expect]` table.
 
-use locklab_checker::{Amount, Interval, Property, Report, RunVerdict, Verdict, happened};
+use locklab_checker::{Amount, Interval, Property, Report, Verdict, happened};
 use locklab_history::time::Time;
 use locklab_history::{EndReason, EventKind, History};
 use locklab_i18n::{Text, tr};
@@ -39,7 +39,7 @@ impl Expectation {
         });
         // A lock that is never acquired violates nothing, so it would meet most expectations. Count that as a
         // mismatch, unless `grants = 0` is expected or the lock promises no exclusion, like `none`.
-        let is_unused = report.run_verdict == RunVerdict::NotTested && history.header.guarantees.exclusion;
+        let is_unused = report.is_untested() && history.header.guarantees.exclusion;
         let unused = (is_unused && !self.metrics.iter().any(Expectation::is_no_grants)).then(|| {
             tr!("no client acquired the lock; if this is intended, add grants = 0 to the metrics in [expect]")
         });

@@ -1,7 +1,8 @@
 //! Reports scenario faults that had no effect, so that a run without the fault is not mistaken for tolerance of it.
 
-use locklab_history::{EventKind, MessageFault};
-use locklab_scenario::{FaultKind, format_fault_time};
+use locklab_history::{EventKind, Header, Machine, MessageFault};
+use locklab_i18n::{Text, tr};
+use locklab_scenario::{FaultKind, FaultType, format_fault_time};
 
 use super::Backend;
 use super::sink::Sink;
@@ -13,12 +14,21 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Reports an ineffective fault. `triggered` is set if its trigger fired but there was no target to affect.
     pub(super) fn report_ineffective(&mut self, fault: usize, triggered: bool) {
         let plan = self.plan.clone();
-        let stopped_target = self.stopped_target(&plan.faults[fault].kind).filter(|_| triggered);
+        let kind = &plan.faults[fault].kind;
+        let stopped_target = self.stopped_target(kind).filter(|_| triggered);
+        let finished_target = match kind.target() {
+            Some(Machine::Client(client)) if triggered && matches!(kind, FaultKind::Pause { .. }) => {
+                Some(client).filter(|client| self.client(*client).finished)
+            }
+            _ => None,
+        };
         self.emit(|| EventKind::IneffectiveFault {
             fault: fault as u32 + 1,
+            name: Some(Box::new(fault_name(kind, &plan.header))),
             at: format_fault_time(&plan.faults[fault].at, &plan.header).into(),
             triggered,
             stopped_target,
+            finished_target,
         });
     }
 
@@ -75,5 +85,16 @@ impl<B: Backend, S: Sink> World<B, S> {
         let waiting = *self.clients[usize::from(client.0)].message_fault(direction);
         // If two faults are identical, attribute the pending one to the later.
         waiting == Some(message_fault) && later.iter().all(|later| later.kind != *kind)
+    }
+}
+
+/// Returns a phrase such as "A's pause" or "the failover".
+fn fault_name(kind: &FaultKind, header: &Header) -> Text {
+    let (fault_type, noun) = (kind.fault_type(), kind.fault_type().noun());
+    match kind.target() {
+        Some(target) if !matches!(fault_type, FaultType::Failover | FaultType::Promote | FaultType::Command) => {
+            tr!("{name}'s {noun}", name = header.machine_name(target), noun)
+        }
+        _ => tr!("the {noun}", noun),
     }
 }

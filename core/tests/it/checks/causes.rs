@@ -153,10 +153,8 @@ fn public_reports_get_their_root_cause_first() {
 #[ignore = "slow; run by cargo xtask test slow"]
 fn the_headline_mentions_a_client_that_never_got_the_lock() {
     let run = field(include_str!("../../field/hung-work-under-watchdog.toml"));
-    assert_eq!(
-        run.report.headline(&run.history).text().english(),
-        "Holder stalled: A hung while holding the lock, and B was still waiting after 61 s"
-    );
+    assert_eq!(run.report.headline(&run.history).text().english(), "Lock stuck: A hung while holding the lock");
+    assert_eq!(run.report.headline(&run.history).notes[0].english(), "B was still waiting for the lock after 61 s.");
 }
 
 #[test]

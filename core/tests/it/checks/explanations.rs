@@ -87,7 +87,7 @@ fn pause_with_fencing() {
             10.1 秒时，B 获得锁，租约 10 秒，fencing token 为 34，而 A 仍在临界区内。
             12.1 秒时，B 写入了资源。
             12.1 秒时，B 的锁被删除。
-            17 秒时，A 恢复运行，仍以为自己持有锁，并携带 fencing token 33 尝试写入，但被资源拒绝：fencing token 33 比已见过的最大令牌 34 旧。
+            17 秒时，A 恢复运行，仍以为自己持有锁，并携带 fencing token 33 尝试写入，但被资源拒绝：fencing token 33 比已见过的最大 token 34 旧。
             17 秒时，A 释放失败（不是持有者）。
             临界区重叠总计 2 秒：A 和 B（从 10.1 秒起，直到 12.1 秒）。
             A 从 10.001 秒起在没有租约的情况下处于临界区（无租约运行总计 7 秒）。
@@ -146,7 +146,7 @@ fn crash_without_ttl() {
     assert_explanation(
         &run.end(EndReason::TimeLimit),
         expect![[r#"
-            Root cause: A crashed at 1s, and the lock has no TTL.
+            Root cause: A crashed at 1s, and the lock had no TTL.
             At 0s, A acquired the lock with no TTL.
             At 1s, A crashed without releasing the lock, which has no TTL.
             The lock is held forever: A will never release it, and it has no TTL.

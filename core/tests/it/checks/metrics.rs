@@ -47,10 +47,9 @@ fn lease_with_pending_reply_is_not_orphaned() {
         check(&run.clone().at(7).grant_ends(1, GrantEnd::Removed, Some(A)).finish()).metrics.orphan_intervals,
         []
     );
-    // A release that a fault holds up does leave the lease unused. A paused holder has not abandoned it.
+    // A paused holder has not abandoned its lease.
     run.pauses(A, 2).at(7).resumes(A).grant_ends(1, GrantEnd::Removed, Some(A));
-    let unused = check(&run.finish()).unused_leases.into_iter().map(|it| (it.absence, it.from, it.until));
-    assert_eq!(Vec::from_iter(unused), [(locklab_core::checker::Absence::Hangs, Time(5_000), Time(7_000))]);
+    assert_eq!(check(&run.finish()).abandoned_leases, []);
 }
 
 #[test]

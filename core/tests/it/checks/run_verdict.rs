@@ -26,13 +26,13 @@ fn lost_update_corrupts_data() {
 #[test]
 fn rejected_stale_write_leaves_data_safe() {
     let history = overlapping_holders(Guard::Version).write_rejected(A, "34").finish();
-    assert_eq!(summary(&history), "Data intact: A and B both held the lock, but A's late write was rejected");
+    assert_eq!(summary(&history), "No damage: A and B both held the lock, but the store rejected A's late write");
 }
 
 #[test]
 fn stale_write_that_loses_no_update_leaves_data_safe_with_any_guard() {
     for guard in [Guard::Version, Guard::None] {
-        let expected = "Lock failed: A and B both held the lock, but the data stayed intact in this run";
+        let expected = "No damage: A and B both held the lock, but the data stayed intact in this run";
         assert_eq!(summary(&overlapping_holders(guard).writes(A).finish()), expected);
     }
 }
@@ -52,10 +52,10 @@ fn data_is_not_called_safe_without_evidence() {
 #[test]
 fn no_violations_requires_a_complete_run_that_used_the_lock() {
     let mut run = HistoryBuilder::new();
-    assert_eq!(check(&run.clone().finish()).run_verdict, RunVerdict::NotTested);
+    assert_eq!(check(&run.clone().finish()).run_verdict, RunVerdict::NotJudged);
     run.at(0).acquires(A, Some(10_001)).at(1_000).releases(A, 1);
-    assert_eq!(check(&run.clone().end(EndReason::EventLimit)).run_verdict, RunVerdict::Unknown);
-    assert_eq!(summary(&run.finish()), "No contention: no two clients competed for the lock");
+    assert_eq!(check(&run.clone().end(EndReason::EventLimit)).run_verdict, RunVerdict::NotJudged);
+    assert_eq!(summary(&run.finish()), "No damage: no two clients competed for the lock");
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! A client that stops early releases only what its remaining steps would have released.
 
-use locklab_core::checker::{Ending, check};
+use locklab_core::checker::{RunVerdict, check};
 use locklab_core::history::wire::ClientId;
 use locklab_core::history::{ClientEvent, EventKind, History, LockEvent};
 
@@ -31,7 +31,7 @@ fn unlocks_of_b(settings: &[&str]) -> usize {
 
 #[test]
 fn a_refused_client_without_an_unlock_blocks_the_next() {
-    assert_eq!(check(&history(&["B.count=2", "time_limit=2m"])).ending(), Ending::Blocked);
+    assert_eq!(check(&history(&["B.count=2", "time_limit=2m"])).run_verdict, RunVerdict::LockStuck);
 }
 
 #[test]

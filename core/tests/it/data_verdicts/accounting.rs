@@ -50,7 +50,7 @@ fn a_resent_write_is_harmless_unless_it_starts_from_a_new_read() {
     assert_result(
         DEPOSITS,
         &[LOST_REPLY, RESEND],
-        RunVerdict::NoViolations,
+        RunVerdict::NoDamage,
         "The balance is 101, the sum of the accepted deposits.",
     );
     let rereads = [LOST_REPLY, RESEND, "ttl=9s", "resource.guard=version", "A.on_write_rejected=retry"];
@@ -63,21 +63,16 @@ fn an_operation_succeeds_fails_or_stays_unknown() {
     let outcomes =
         |report: Report| Vec::from_iter(report.accounting.operations.iter().map(|operation| operation.outcome));
     let sum = "The stock went from 1 to 0, and 1 was sold.";
-    let sold = assert_result(DEPOSITS, &STOCK, RunVerdict::NoViolations, sum);
+    let sold = assert_result(DEPOSITS, &STOCK, RunVerdict::NoDamage, sum);
     assert_eq!(outcomes(sold), [OperationOutcome::Success, OperationOutcome::Failure]);
-    let unanswered = assert_result(DEPOSITS, &[&STOCK[..], &[LOST_REPLY]].concat(), RunVerdict::NoViolations, sum);
+    let unanswered = assert_result(DEPOSITS, &[&STOCK[..], &[LOST_REPLY]].concat(), RunVerdict::NoDamage, sum);
     assert_eq!(outcomes(unanswered), [OperationOutcome::Unknown, OperationOutcome::Failure]);
 }
 
 #[test]
 fn a_restart_begins_a_new_operation_unless_the_old_one_is_redelivered() {
     let restart = "fault=[{ crash = 'A', at = 'A.wrote', restart_after = '9s' }]";
-    assert_result(
-        DEPOSITS,
-        &[restart],
-        RunVerdict::NoViolations,
-        "The balance is 201, the sum of the accepted deposits.",
-    );
+    assert_result(DEPOSITS, &[restart], RunVerdict::NoDamage, "The balance is 201, the sum of the accepted deposits.");
     let sum = "The balance is 201, but the deposits add up to 101. A's deposit was applied twice.";
     assert_result(DEPOSITS, &[restart, "A.redeliver_after=1m"], RunVerdict::DataCorrupted, sum);
 }
@@ -116,30 +111,30 @@ fn replicas_start_with_the_initial_data() {
 fn a_store_that_stays_down_leaves_the_data_unknown() {
     let settings = ["resource.stored_in=redis", "fault=[{ crash = 'redis', at = '9s' }]"];
     let sum = "The final value of ledger is unknown, because its store could not be read.";
-    assert_result(DEPOSITS, &settings, RunVerdict::Unknown, sum);
+    assert_result(DEPOSITS, &settings, RunVerdict::NotJudged, sum);
 }
 
 #[test]
 fn a_partial_operation_is_half_done_only_once_nobody_can_finish_it() {
     let sum = "The value of `alice` went from 100 to 70. The value of `bob` is still 0. \
                A's update of alice took effect, but its update of bob did not.";
-    assert_result(TRANSFER, &[CRASH], RunVerdict::HalfDone, sum);
+    assert_result(TRANSFER, &[CRASH], RunVerdict::WorkNotDone, sum);
     let sum = "The value of `alice` went from 100 to 70. A's update of alice took effect, but the run ended before \
                its update of bob.";
-    assert_result(TRANSFER, &["fault=[{ pause = 'A', at = 'A.wrote' }]"], RunVerdict::Unknown, sum);
-    assert_result(TRANSFER, &[CRASH, "A.redeliver_after=9s", "time_limit=5s"], RunVerdict::Unknown, sum);
+    assert_result(TRANSFER, &["fault=[{ pause = 'A', at = 'A.wrote' }]"], RunVerdict::NotJudged, sum);
+    assert_result(TRANSFER, &[CRASH, "A.redeliver_after=9s", "time_limit=5s"], RunVerdict::NotJudged, sum);
     let sum = "The value of `alice` went from 100 to 70. The value of `bob` went from 0 to 30.";
-    assert_result(TRANSFER, &[CRASH, "A.redeliver_after=9s"], RunVerdict::NoViolations, sum);
+    assert_result(TRANSFER, &[CRASH, "A.redeliver_after=9s"], RunVerdict::NoDamage, sum);
 }
 
 #[test]
 fn a_crash_rolls_back_a_transaction_unless_its_commit_is_on_the_way() {
-    assert_result(TRANSFER, &[IN_TRANSACTION, CRASH], RunVerdict::NoViolations, "");
+    assert_result(TRANSFER, &[IN_TRANSACTION, CRASH], RunVerdict::NoDamage, "");
     let late = [IN_TRANSACTION, "network.latency=1ms", "fault=[{ crash = 'A', at = 'A.commit-sent' }]"];
     assert_result(
         TRANSFER,
         &late,
-        RunVerdict::NoViolations,
+        RunVerdict::NoDamage,
         "The value of `alice` went from 100 to 70. The value of `bob` went from 0 to 30.",
     );
 }
@@ -150,7 +145,7 @@ fn without_a_lock_a_replacing_write_does_damage_only_if_its_request_is_the_older
         title = 'Two exports'
         lock.kind = 'none'
         client = [{ name = 'A', steps = ['3s', 'write'] }, { name = 'B', starts = '1s', steps = ['3s', 'write'] }]";
-    assert_result(file, &[], RunVerdict::NoViolations, "");
+    assert_result(file, &[], RunVerdict::NoDamage, "");
     assert_result(file, &["B.steps=['1s', 'write']"], RunVerdict::DataCorrupted, "B's update was lost.");
 }
 
@@ -162,8 +157,8 @@ fn a_replacing_write_does_damage_only_if_its_holder_is_the_earlier_one() {
         "A.steps=['lock', 'write', '1s', 'write', 'unlock']",
         "B.steps=['lock', 'write', 'unlock']",
     ];
-    assert_result(DEPOSITS, &file, RunVerdict::NoViolations, "");
-    assert_result(DEPOSITS, &[&file[..], &[CRASH]].concat(), RunVerdict::NoViolations, "");
+    assert_result(DEPOSITS, &file, RunVerdict::NoDamage, "");
+    assert_result(DEPOSITS, &[&file[..], &[CRASH]].concat(), RunVerdict::NoDamage, "");
     let paused = [&file[..], &["fault=[{ pause = 'A', at = 'A.wrote', for = '9s' }]"]].concat();
     assert_result(DEPOSITS, &paused, RunVerdict::DataCorrupted, "B's update was lost.");
 }
@@ -177,7 +172,7 @@ fn a_write_from_many_critical_sections_ago_is_still_stale() {
 #[test]
 fn an_unacknowledged_update_may_be_overwritten() {
     let sum = "The balance is 1, the sum of the accepted deposits. A's deposit was applied and is gone, but it had never been acknowledged.";
-    assert_result(DEPOSITS, &["lock.kind=none", LOST_REPLY], RunVerdict::NoViolations, sum);
+    assert_result(DEPOSITS, &["lock.kind=none", LOST_REPLY], RunVerdict::NoDamage, sum);
 }
 
 #[test]
@@ -244,9 +239,9 @@ fn a_retry_waits_for_the_store_and_ends_if_it_cannot_succeed() {
         "B.starts=9s",
     ];
     let sum = "The balance is 101, the sum of the accepted deposits.";
-    assert_result(DEPOSITS, &[&retries[..], &full].concat(), RunVerdict::NoViolations, sum);
+    assert_result(DEPOSITS, &[&retries[..], &full].concat(), RunVerdict::NoDamage, sum);
     let done = ["A.amount=", "resource.kind=job", "resource.guard=unique-key"];
-    assert_result(DEPOSITS, &[&retries[..], &done].concat(), RunVerdict::NoViolations, "");
+    assert_result(DEPOSITS, &[&retries[..], &done].concat(), RunVerdict::NoDamage, "");
 }
 
 #[test]
@@ -254,7 +249,7 @@ fn a_locking_read_sees_a_job_that_was_recorded_after_its_snapshot() {
     let steps = "steps=['begin', 'read', 'lock', 'read for-update', '1s', 'write', 'commit', 'unlock']";
     let job = ["A.amount=", "resource.kind=job", "resource.stored_in=mysql", "B.skip_if_done=true"];
     let steps = [&*format!("A.{steps}"), &*format!("B.{steps}")];
-    assert_result(DEPOSITS, &[&job[..], &steps].concat(), RunVerdict::NoViolations, "");
+    assert_result(DEPOSITS, &[&job[..], &steps].concat(), RunVerdict::NoDamage, "");
 }
 
 #[test]

@@ -38,7 +38,7 @@ fn a_fill_after_a_loss_is_neither_waste_nor_damage() {
         &[CRASH],
     ] {
         let report = report(settings);
-        assert_eq!(report.run_verdict, RunVerdict::NoViolations, "{settings:?}");
+        assert_eq!(report.run_verdict, RunVerdict::NoDamage, "{settings:?}");
         assert_eq!(report.accounting.cells[0].stored.as_deref(), Some("B"), "{settings:?}");
     }
 }
@@ -49,7 +49,11 @@ fn a_computation_counts_although_its_fill_is_lost() {
         let fault = format!("fault=[{{ drop = 'request', at = '{client}.called' }}]");
         let history = history(&[&format!("lock.kind={lock}"), &fault]);
         let conclusion = check(&history).headline(&history).text();
-        assert_eq!(conclusion.english(), "Work wasted: the entry was computed 2 times for one miss", "{lock}, {fault}");
+        assert_eq!(
+            conclusion.english(),
+            "Work repeated: the entry was computed 2 times for one miss",
+            "{lock}, {fault}"
+        );
     }
 }
 
@@ -57,7 +61,7 @@ fn a_computation_counts_although_its_fill_is_lost() {
 fn a_fill_that_arrives_twice_was_computed_once() {
     for fault in ["drop = 'reply'", "duplicate = 'request'"] {
         let fault = format!("fault=[{{ {fault}, at = 'A.write-sent' }}]");
-        assert_eq!(report(&[&fault, "A.on_resource_timeout=retry"]).run_verdict, RunVerdict::NoViolations, "{fault}");
+        assert_eq!(report(&[&fault, "A.on_resource_timeout=retry"]).run_verdict, RunVerdict::NoDamage, "{fault}");
     }
 }
 
@@ -65,7 +69,7 @@ fn a_fill_that_arrives_twice_was_computed_once() {
 fn a_late_fill_is_waste_although_the_first_has_expired() {
     let history = history(&["fault=[{ pause = 'A', at = 'A.called', for = '20s' }]"]);
     let conclusion = check(&history).headline(&history).text();
-    assert_eq!(conclusion.english(), "Work wasted: the entry was computed 2 times for one miss");
+    assert_eq!(conclusion.english(), "Work repeated: the entry was computed 2 times for one miss");
 }
 
 #[test]
@@ -76,9 +80,9 @@ fn a_cache_does_not_excuse_other_effects() {
         resource = [{ kind = 'cache' }, { kind = 'ledger' }]
         client = [{ name = 'A', redeliver_after = '1s' }, { name = 'B', steps = ['5s', 'read cache'] }]";
     for (steps, verdict) in [
-        ("'read cache', 'read ledger', 'call', '1s', 'write cache'", RunVerdict::NoViolations),
-        ("'call', 'read cache', '1s', 'write cache'", RunVerdict::DataCorrupted),
-        ("'read cache', 'call', 'atomic ledger', 'write cache'", RunVerdict::DataCorrupted),
+        ("'read cache', 'read ledger', 'call', '1s', 'write cache'", RunVerdict::NoDamage),
+        ("'call', 'read cache', '1s', 'write cache'", RunVerdict::WorkRepeated),
+        ("'read cache', 'call', 'atomic ledger', 'write cache'", RunVerdict::WorkRepeated),
     ] {
         let steps = format!("A.steps=[{steps}]");
         let scenario = support::scenario("test", &edited(text, &[&steps, CRASH]));
@@ -107,7 +111,7 @@ fn what_makes_no_sense_for_a_cache_is_an_error() {
 fn a_search_finds_that_a_pause_defeats_the_second_read() {
     for store in ["stored_in=redis", "stored_in=separate"] {
         let settings = [store, "lock.timeout=", "ttl=1500ms"];
-        assert_eq!(explore(CACHE, &settings, "crash=1").run_verdict, RunVerdict::NoViolations);
-        assert_eq!(explore(CACHE, &settings, "pause=1").run_verdict, RunVerdict::WorkWasted);
+        assert_eq!(explore(CACHE, &settings, "crash=1").run_verdict, RunVerdict::NoDamage);
+        assert_eq!(explore(CACHE, &settings, "pause=1").run_verdict, RunVerdict::WorkRepeated);
     }
 }

@@ -113,7 +113,7 @@ proptest! {
         prop_assert_eq!(report.metrics.grants, grants);
         prop_assert_eq!(report.verdict(Property::NoWastedWork).violations().len(), wasted);
         if wasted == 0 {
-            prop_assert!(report.run_verdict > RunVerdict::WorkWasted);
+            prop_assert!(report.run_verdict >= RunVerdict::LockFailed);
         } else {
             let expected = format!("computed {} times", fills.iter().max().unwrap());
             prop_assert!(report.headline(&history).text().english().contains(&expected));

@@ -36,7 +36,7 @@ fn a_rollback_does_not_take_back_the_call() {
         [
             "Data corrupted: 2 calls were made for a stock of 1",
             "A made the call, but its update of quota was rolled back, because A crashed. \
-         A call cannot be taken back, and B made one too."
+         B made a call too."
         ]
     );
 }

@@ -51,7 +51,7 @@ fn a_design_that_is_credited_needs_no_lock() {
             let text = scenario_text(resource, beginning, ending);
             let crashing = edited(&text, &["fault=[{ crash = 'A', at = '4500ms' }]"]);
             let is_credited = is_credited(&text) || is_credited(&crashing);
-            let is_harmed = explore(&text, &["lock.kind=none"], "none").run_verdict < RunVerdict::DataSafe;
+            let is_harmed = explore(&text, &["lock.kind=none"], "none").run_verdict < RunVerdict::LockFailed;
             assert!(!(is_credited && is_harmed), "{text}");
             credited += u32::from(is_credited);
             harmed += u32::from(is_harmed);

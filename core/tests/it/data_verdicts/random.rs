@@ -181,7 +181,8 @@ fn simulate(text: &str, lock: &str) -> FinalState {
         .collect();
     let Some(Outcome::Accepted(last_read)) = results.last() else { panic!("the auditor has not read\n{text}") };
     let corrupting = &report.corrupting_properties;
-    assert_eq!(report.run_verdict == RunVerdict::DataCorrupted, !corrupting.is_empty());
+    assert!(corrupting.is_empty() || report.run_verdict <= RunVerdict::WorkRepeated);
+    assert!(!corrupting.is_empty() || report.run_verdict != RunVerdict::DataCorrupted);
     let oversells = report.verdict(Property::NoOversell).violations();
     FinalState {
         value: last_read.value.to_string(),

@@ -112,7 +112,7 @@ fn a_read_whose_reply_is_lost_is_not_the_base_of_the_next_write() {
 #[test]
 fn a_stale_write_that_harms_nothing_is_a_violation_with_the_data_intact() {
     let report = report(LEDGER, &["B.steps=['lock', 'read', '2s', 'atomic', 'unlock']"]);
-    let conclusion = "Lock failed: A and B both held the lock, but the data stayed intact";
+    let conclusion = "No damage: A and B both held the lock, but the data stayed intact";
     assert_says(&report, conclusion, &["accepted but based on the latest value", "so it overwrote no update"]);
 }
 
@@ -122,11 +122,12 @@ fn conditional_updates_are_credited_only_if_nothing_else_needs_the_lock() {
         let steps = ["A", "B"].map(|client| format!("{client}.steps=['lock', {steps}, 'unlock']"));
         report(LEDGER, &[&[&*steps[0], &*steps[1]], more].concat())
     };
-    let credit = "Data intact: A and B both held the lock, but each update checked and changed the value in one step";
+    let luck = "No damage: A and B both held the lock, but the data stayed intact in this run";
+    let credit = "No damage: A and B both held the lock, but each update checked and changed the value in one step";
     for steps in ["'4s', 'atomic'", "'read', '4s', 'atomic'"] {
         assert_says(&with_steps(steps, &[]), credit, &[]);
     }
-    assert_says(&with_steps("'4s', 'atomic', 'call'", &[]), "Lock failed", &[]);
+    assert_says(&with_steps("'4s', 'atomic', 'call'", &[]), luck, &[]);
     let shared = with_steps("'4s', 'atomic'", &["A.operation=pay", "B.operation=pay"]);
     assert_says(&shared, "Data corrupted", &[]);
     let beside_work = "
@@ -138,20 +139,16 @@ fn conditional_updates_are_credited_only_if_nothing_else_needs_the_lock() {
             { name = 'A', cell = 'job', steps = ['lock', '1s', 'atomic wallet', 'unlock'] },
             { name = 'B', cell = 'job', steps = ['lock', '1s', 'atomic wallet', 'unlock'], starts = '1s' },
         ]";
-    assert_says(&report(beside_work, &[]), "Lock failed", &[]);
+    assert_says(&report(beside_work, &[]), luck, &[]);
 }
 
 #[test]
 fn a_guard_is_credited_only_if_it_rejected_something() {
     let rejecting = report(LEDGER, &["resource.kind=job", "resource.guard=unique-key"]);
-    assert_says(
-        &rejecting,
-        "Lock failed: A and B both held the lock, but the data stayed intact",
-        &["1 write rejected"],
-    );
+    assert_says(&rejecting, "No damage: A and B both held the lock, but the data stayed intact", &["1 write rejected"]);
     let idle = report(LEDGER, &["resource.guard=version", "B.steps=['lock', 'read', '2s', 'atomic', 'unlock']"]);
     assert!(
-        idle.starts_with("Lock failed: A and B both held the lock, but the data stayed intact")
+        idle.starts_with("No damage: A and B both held the lock, but the data stayed intact")
             && !idle.contains("rejected"),
         "{idle}"
     );
@@ -160,7 +157,7 @@ fn a_guard_is_credited_only_if_it_rejected_something() {
 #[test]
 fn a_search_says_why_a_stale_write_is_harmless() {
     let guarded = explore(LEDGER, &["resource.guard=version"], "none");
-    assert_eq!(guarded.run_verdict, RunVerdict::DataSafe);
+    assert!(!guarded.run_verdict.is_failure());
     assert!(guarded.why_harmless().unwrap().english().contains("based on the latest value"));
     assert_eq!(explore(LEDGER, &[], "none").why_harmless(), None);
 }
@@ -180,11 +177,11 @@ fn missed_runs_are_one_line_and_no_corruption() {
     let day = report(CRON, &[]);
     assert_says(
         &day,
-        "Lock left behind: A crashed while holding the lock, and 144 of 150 runs were never done",
+        "Lock stuck: A crashed while holding the lock, and the lock blocked 143 runs",
         &["144 runs from 0s to "],
     );
     assert_eq!(day.matches("!! missed job run").count(), 1, "{day}");
-    assert_says(&report(CRON, &["ttl=60s"]), "Job missed: 1 of 150 runs was never done", &["the run at 0s never"]);
+    assert_says(&report(CRON, &["ttl=60s"]), "Work not done: 1 of 150 runs was never done", &["the run at 0s never"]);
 }
 
 #[test]
@@ -192,21 +189,21 @@ fn missed_runs_are_one_line_and_no_corruption() {
 fn a_cheaper_missed_run_does_not_hide_a_duplicate_from_a_search() {
     let settings = ["wait=0s", "B.starts=0s", "ttl=3s"];
     let job = built_in("jobs/already-done");
-    assert_eq!(explore(job, &settings, "crash=1").run_verdict, RunVerdict::RunsMissed);
-    assert_eq!(explore(job, &settings, "crash=1,pause=1").run_verdict, RunVerdict::DataCorrupted);
+    assert_eq!(explore(job, &settings, "crash=1").run_verdict, RunVerdict::WorkNotDone);
+    assert_eq!(explore(job, &settings, "crash=1,pause=1").run_verdict, RunVerdict::WorkRepeated);
 }
 
 #[test]
 fn skipping_a_finished_job_helps_until_the_lease_runs_out() {
     let job = built_in("jobs/already-done");
-    assert_says(&report(job, &[]), "No violations: B found the job", &["B skips run 1: the job is already done"]);
+    assert_says(&report(job, &[]), "No damage: B found the job", &["B skips run 1: the job is already done"]);
     assert_says(
         &report(job, &["B.skip_if_done=false"]),
-        "Data corrupted: the job was done twice",
+        "Work repeated: the job was done twice",
         &["nothing stopped B"],
     );
     let paused = report(job, &["fault=[{ pause = 'A', at = 'A.read', for = '20s' }]"]);
-    assert_says(&paused, "Data corrupted", &["the job was done twice"]);
+    assert_says(&paused, "Work repeated", &["the job was done twice"]);
 }
 
 #[test]

@@ -78,7 +78,7 @@ fn a_later_deposit_does_not_excuse_an_overdraft() {
 #[test]
 fn only_the_winner_of_a_status_may_have_effects() {
     for (steps, reaction, verdict) in [
-        ("'atomic to=cancelled', 'call'", "stop", RunVerdict::NoViolations),
+        ("'atomic to=cancelled', 'call'", "stop", RunVerdict::NoDamage),
         ("'atomic to=cancelled', 'call'", "continue", RunVerdict::DataCorrupted),
         ("'call', 'atomic to=cancelled'", "stop", RunVerdict::DataCorrupted),
         ("'write to=cancelled', 'call'", "stop", RunVerdict::DataCorrupted),
@@ -107,7 +107,7 @@ fn a_refused_job_is_not_a_missed_one() {
         steps = ['lock', 'read job', 'read stock', '200ms', 'write stock', 'write job', 'unlock']
         skip_if_done = true",
     );
-    assert_eq!((report.run_verdict, report.accounting.operations.len()), (RunVerdict::NoViolations, 2));
+    assert_eq!((report.run_verdict, report.accounting.operations.len()), (RunVerdict::NoDamage, 2));
 }
 
 #[test]
@@ -123,7 +123,7 @@ fn one_run_of_a_job_cannot_overwrite_the_record_of_another() {
                 {{ name = 'C', operation = 'monday', work = '1s', starts = '5s', skip_if_done = true }},
             ]"
         ));
-        assert_eq!((report.run_verdict, report.metrics.runs), (RunVerdict::NoViolations, 2), "{store}");
+        assert_eq!((report.run_verdict, report.metrics.runs), (RunVerdict::NoDamage, 2), "{store}");
     }
 }
 
@@ -182,7 +182,7 @@ fn a_dead_poller_has_no_next_run() {
         client = [{ name = 'A', work = '1s', every = '10s', runs = 5 }]
         fault = [{ crash = 'A', at = '10.5s' }]",
     );
-    assert_eq!(report.run_verdict, RunVerdict::Unknown);
+    assert_eq!(report.run_verdict, RunVerdict::NotJudged);
 }
 
 #[test]
@@ -243,7 +243,7 @@ fn a_poller_that_dies_between_runs_does_not_catch_up() {
         client = [{ name = 'A', work = '1s', every = '10s', runs = 5 }]
         fault = [{ crash = 'redis', at = '9s', restart_after = '2s' }, { crash = 'A', at = '15s' }]",
     );
-    assert_eq!(report.run_verdict, RunVerdict::Unknown);
+    assert_eq!(report.run_verdict, RunVerdict::NotJudged);
 }
 
 #[test]

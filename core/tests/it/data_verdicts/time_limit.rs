@@ -1,6 +1,6 @@
 //! A time limit that comes before a request has arrived.
 
-use locklab_core::checker::{Doubt, Ending, check};
+use locklab_core::checker::{RunVerdict, check};
 
 use super::reports::edited;
 use crate::support;
@@ -20,16 +20,16 @@ const CUT_OFF: &str = "
 fn a_write_that_is_still_on_its_way_puts_a_good_result_in_doubt() {
     for store in ["stored_in=separate", "stored_in=redis"] {
         for (fault, ending) in [
-            ("delay = 'request', by = '20s'", Ending::InDoubt(Doubt::PendingEffect)),
-            ("delay = 'request', by = '5s'", Ending::DataCorrupted),
-            ("delay = 'reply', by = '20s'", Ending::Clean),
-            ("drop = 'request'", Ending::Clean),
+            ("delay = 'request', by = '20s'", RunVerdict::NotJudged),
+            ("delay = 'request', by = '5s'", RunVerdict::DataCorrupted),
+            ("delay = 'reply', by = '20s'", RunVerdict::NoDamage),
+            ("drop = 'request'", RunVerdict::NoDamage),
         ] {
             let fault = format!("fault=[{{ {fault}, at = 'A.write-sent' }}]");
             let scenario = support::scenario("test", &edited(CUT_OFF, &[store, &fault]));
             let report = check(&support::run(&scenario, "token-lua").history);
-            assert_eq!(report.ending(), ending, "{store}, {fault}");
-            assert_eq!(report.passes(), ending == Ending::Clean);
+            assert_eq!(report.run_verdict, ending, "{store}, {fault}");
+            assert_eq!(report.passes(), ending == RunVerdict::NoDamage);
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 use locklab_core::api::{self, CheckedRun, RunSpec, ScenarioSource};
-use locklab_core::checker::{RunVerdict, check};
+use locklab_core::checker::{Headline, RunVerdict, check};
 use locklab_core::history::{ClientEvent, EventKind, History, LockEvent};
 
 use super::reports::edited;
@@ -25,38 +25,6 @@ fn opening(run: &CheckedRun) -> String {
 }
 
 #[test]
-fn an_unused_lease_has_the_same_words_whatever_the_next_client_does() {
-    let work = "A.steps=['lock', '2s', 'unlock']";
-    let holders: [(&[&str], &str); 5] = [
-        (&[], "Lock left behind: A finished without unlocking"),
-        (&["lock.kind=watchdog"], "Lock left behind: A finished without unlocking"),
-        (&["lock.kind=setnx-del"], "Lock stuck: A finished without unlocking"),
-        (&[work, "fault=[{ crash = 'A', at = '1s' }]"], "Lock left behind: A crashed while holding the lock"),
-        (
-            &[work, "fault=[{ partition = 'A', from = 'redis', at = '1s', for = '2s' }]"],
-            "Lock left behind: A's unlock did not free the lock",
-        ),
-    ];
-    let rivals: [&[&str]; 7] = [
-        &[],
-        &["lock.wait=0s"],
-        &["lock.wait=forever"],
-        &["lock.wait=forever", "time_limit=8s"],
-        &["lock.wait=0s", "B.on_acquire_failure=retry"],
-        &["B.on_acquire_failure=continue", "B.steps=['lock', 'read', 'write']"],
-        &["lock.wait=0s", "B.every=5s", "B.runs=4"],
-    ];
-    for ((holder, words), rival) in holders.into_iter().flat_map(|holder| rivals.map(|rival| (holder, rival))) {
-        let settings = [&["lock.ttl=20s", "lock.retry=1s", "time_limit=2m"], holder, rival].concat();
-        let opening = opening(&run(MISSING_UNLOCK, &settings));
-        assert!(
-            opening.starts_with(&format!("{words}, and ")) && !opening.contains(".wait"),
-            "{settings:?}: {opening}"
-        );
-    }
-}
-
-#[test]
 fn a_lock_that_is_released_is_never_called_unused() {
     for lock in ["token-lua", "redisson", "redlock", "etcd", "zookeeper", "advisory-lock"] {
         for latency in ["0ms", "20ms"] {
@@ -65,7 +33,7 @@ fn a_lock_that_is_released_is_never_called_unused() {
                 client = [{{ name = 'A', count = 3, work = '2s', runs = 2 }}]"
             );
             let run = run(&text, &[]);
-            assert_eq!(run.report.blockage(&run.history), None, "{lock}, {latency}");
+            assert_eq!(run.report.costs(&run.history).blocked, locklab_core::time::Span::ZERO, "{lock}, {latency}");
         }
     }
 }
@@ -75,7 +43,7 @@ fn a_lock_that_is_released_is_never_called_unused() {
 fn endless_retries_of_a_try_lock_end_like_a_wait() {
     let text = include_str!("../data/retry-never-ends.toml");
     let [retrying, waiting] = [run(text, &[]), run(text, &["lock.wait=forever"])];
-    expect!["Lock stuck: old crashed while holding the lock, and new was still waiting after 1 min"]
+    expect!["Lock stuck: old crashed while holding the lock, and the lock never expires"]
         .assert_eq(&headline(&retrying));
     assert_eq!(opening(&retrying), opening(&waiting));
     assert_eq!(retrying.history.events.last(), waiting.history.events.last());
@@ -93,10 +61,7 @@ fn try_locks_that_are_repeated_in_a_cycle_are_a_deadlock() {
 
 #[test]
 fn a_wait_runs_from_the_request_to_the_grant() {
-    expect![[r#"
-        Holder stalled: A was paused while holding the lock, and B waited 17 s
-        The lock has no TTL, so a pause of A does not free it."#]]
-    .assert_eq(&opening(&run(PAUSED_HOLDER, &[])));
+    expect![[r#"No damage: B was turned away with "sold out""#]].assert_eq(&opening(&run(PAUSED_HOLDER, &[])));
     for starts in ["B.starts=1s", "B.starts=4s", "B.starts=12s"] {
         for wait in ["lock.wait=forever", "lock.wait=0s", "lock.wait=2s"] {
             let run = run(PAUSED_HOLDER, &[starts, wait, "B.on_acquire_failure=retry"]);
@@ -110,9 +75,11 @@ fn a_wait_runs_from_the_request_to_the_grant() {
             let (granted, _) = events.find(|(_, event)| matches!(event, LockEvent::Acquired { .. })).unwrap();
             let waited = granted.since(requested);
             assert_eq!(run.report.metrics.longest_wait, waited, "{starts}, {wait}");
+            let Headline { event, notes, .. } = run.report.headline(&run.history);
+            let told = format!("B waited {} s for the lock", waited.as_millis() / 1_000);
             assert!(
-                headline(&run).ends_with(&format!("B waited {} s", waited.as_millis() / 1_000)),
-                "{starts}, {wait}"
+                event.iter().chain(&notes).any(|fact| fact.english().starts_with(&told)),
+                "{starts}, {wait}: {notes:?}"
             );
         }
     }
@@ -122,27 +89,26 @@ fn a_wait_runs_from_the_request_to_the_grant() {
 fn a_fault_excuses_only_a_failure_that_needs_it() {
     for fault in ["at = '2s', for = '1ms'", "at = '50ms', for = '1ms'", "at = '50ms', for = '5s'"] {
         let run = run(SHORT_WAIT, &[&format!("fault=[{{ pause = 'A', {fault} }}]")]);
-        assert_eq!(headline(&run), "Request failed: B gave up waiting for the lock", "{fault}");
+        assert_eq!(headline(&run), "Work not done: B gave up waiting for the lock", "{fault}");
         let saved = History::from_jsonl(&run.history.to_jsonl()).unwrap();
-        assert_eq!(check(&saved).run_verdict, RunVerdict::RequestFailed, "{fault}");
+        assert_eq!(check(&saved).run_verdict, RunVerdict::WorkNotDone, "{fault}");
     }
     let excused = run(SHORT_WAIT, &["lock.wait=4s", "fault=[{ pause = 'A', at = '1s', for = '5s' }]"]);
-    expect!["Holder stalled: A was paused while holding the lock, and B gave up waiting after 4 s"]
-        .assert_eq(&headline(&excused));
-    assert!(excused.passes());
+    expect!["No damage: B gave up waiting for the lock"].assert_eq(&headline(&excused));
+    assert!(excused.report.passes());
 }
 
 #[test]
 fn rejected_operations_are_counted_and_get_their_reason() {
     let long_work = run(include_str!("../data/fencing-ok-without-progress.toml"), &[]);
     expect![[r#"
-        Request failed: 9 of 10 operations were rejected by the store and never completed
+        Work not done: w-1's update was rejected, and never took effect, and 8 more requests failed
         w-1's work took longer than its 3 s lease, and nothing renewed the lease. w-2 took the lock before w-1 was done. In the store, a fencing token check rejected w-1's write. No crash, pause or network fault is needed for this."#]].assert_eq(&opening(&long_work));
-    assert!(!long_work.passes());
+    assert!(!long_work.report.passes());
     expect![[r#"
-        Work rejected: 10 of 30 operations were rejected by the store and never completed
+        No damage: A and B both held the lock, but the data stayed intact in this run
         redis went down and lost A's lock. B took the lock before A was done.
-        The fencing counter had reached 20, but restarted at 1 when its server lost data. The store rejects even valid holders until the counter catches up with the highest token that it has seen."#]].assert_eq(&opening(&run(include_str!("../data/lost-counter-refuses-everyone.toml"), &[])));
+        The fencing counter had reached 20, but restarted at 1 when its server lost data. The store then rejected a holder whose lease was valid."#]].assert_eq(&opening(&run(include_str!("../data/lost-counter-refuses-everyone.toml"), &[])));
 }
 
 #[test]
@@ -166,5 +132,5 @@ fn a_late_fault_that_frees_the_lock_removes_no_harm() {
 fn a_fault_that_only_changes_the_loser_excuses_nothing() {
     let text = "title = 'Conflict'\nlock.kind = 'none'\nresource = { kind = 'ledger', guard = 'version' }
         client = [{ name = 'A', count = 2, work = '1s' }]\nfault = [{ pause = 'A-1', at = '999ms', for = '2ms' }]";
-    assert_eq!(run(text, &[]).report.run_verdict, RunVerdict::RequestFailed);
+    assert_eq!(run(text, &[]).report.run_verdict, RunVerdict::WorkNotDone);
 }

@@ -65,9 +65,9 @@ fn an_operation_that_awaits_its_delivery_is_not_half_done() {
         "fault=[{ crash = 'A', at = 'A.wrote' }]",
     ];
     for (setting, verdict) in [
-        ("time_limit=2s", RunVerdict::Unknown),
-        ("time_limit=1m", RunVerdict::NoViolations),
-        ("A.deliveries=1", RunVerdict::HalfDone),
+        ("time_limit=2s", RunVerdict::NotJudged),
+        ("time_limit=1m", RunVerdict::NoDamage),
+        ("A.deliveries=1", RunVerdict::WorkNotDone),
     ] {
         assert_eq!(run(&[&crash[..], &[setting]].concat()).report.run_verdict, verdict, "{setting}");
     }

@@ -43,12 +43,11 @@ fn assert_cause(settings: &[&str], kind: CauseKind, words: &str) {
 
 #[test]
 fn an_overlap_is_damage_or_only_waste() {
-    for (cost, title) in [("corrupts-data", "Work not protected"), ("wastes-work", "Work wasted")] {
+    for (cost, property) in [("corrupts-data", Property::NoOverlap), ("wastes-work", Property::NoWastedWork)] {
         let history = run(&["lock.kind=none", &format!("resource.duplicate={cost}")]);
-        assert_eq!(
-            check(&history).headline(&history).text().english(),
-            format!("{title}: two runs of backup overlapped for 8s")
-        );
+        let report = check(&history);
+        assert!(report.verdict(property).is_violated());
+        assert_eq!(report.headline(&history).text().english(), "Work repeated: two runs of backup overlapped for 8 s");
     }
 }
 

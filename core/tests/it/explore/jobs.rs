@@ -55,7 +55,7 @@ fn data_is_reported_safe_only_if_every_data_property_was_checked() {
     let unfenced = search("token-lua", &[]);
     assert_eq!(unfenced.run_verdict, RunVerdict::DataCorrupted);
     assert_eq!(unfenced.properties[0].property, Property::NoLostUpdate, "corruption ranks before earlier violations");
-    assert_eq!(search("fenced", &[]).run_verdict, RunVerdict::DataSafe);
-    assert_eq!(search("fenced", &[Property::NoOverrun, Property::NoStaleWrite]).run_verdict, RunVerdict::LockViolated);
-    assert_eq!(search("fenced", &[Property::NoStaleWrite]).run_verdict, RunVerdict::NoViolations);
+    assert_eq!(search("fenced", &[]).run_verdict, RunVerdict::NoDamage);
+    assert_eq!(search("fenced", &[Property::NoOverrun, Property::NoStaleWrite]).run_verdict, RunVerdict::LockFailed);
+    assert_eq!(search("fenced", &[Property::NoStaleWrite]).run_verdict, RunVerdict::NoDamage);
 }

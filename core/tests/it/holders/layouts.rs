@@ -138,7 +138,7 @@ fn properties_that_depend_on_untracked_holders_are_unknown() {
     for lock in [counter, &wrong_key] {
         let text = scenario(lock, "");
         let report = check(&run(&text));
-        assert_eq!(report.run_verdict, RunVerdict::Unknown);
+        assert_eq!(report.run_verdict, RunVerdict::NotJudged);
         let properties = [Property::MutualExclusion, Property::NoOverrun, Property::NoForeignRelease];
         assert_eq!(properties.map(|property| report.verdict(property).name()), ["holds", "unknown", "unknown"]);
         assert_eq!(search(&text, "none", &properties), ["holds", "unknown", "unknown"]);

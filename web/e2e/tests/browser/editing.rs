@@ -83,7 +83,7 @@ fn moving_a_slider_reruns_the_scenario() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         page.element("input[data-key='fault.1.for']").await?.send_keys(HOME).await?;
         page.query(By::Css("button.restore")).first().await?;
-        assert!(page.text_of(".outcome").await?.contains("No violations"));
+        assert!(page.text_of(".outcome").await?.contains("No damage"));
         // The digest must match a native run with the same `--set` override.
         let text = library::find("expiry/gc-pause").expect("built-in scenario").text;
         let text = set(text, "fault.1.for=1ms").expect("the override is valid");
@@ -91,7 +91,7 @@ fn moving_a_slider_reruns_the_scenario() -> anyhow::Result<()> {
         let run = simulator::run(&scenario, locks::find("token-lua").expect("built-in lock"), Choices::defaults());
         assert_eq!(page.digest().await?, run.expect("the lock is applicable").history.digest().to_string());
         page.refresh().await?;
-        assert!(page.text_of(".outcome").await?.contains("No violations"), "the URL preserves the override");
+        assert!(page.text_of(".outcome").await?.contains("No damage"), "the URL preserves the override");
         page.click("button.restore").await?;
         assert!(page.text_of(".outcome").await?.contains("Data corrupted"));
         page.ensure_clean_console().await
@@ -109,7 +109,7 @@ fn the_verdict_stays_visible_and_a_slider_stays_in_place() -> anyhow::Result<()>
             let top = "return document.querySelector(\"input[data-key='fault.1.for']\").getBoundingClientRect().top";
             let before: f64 = page.execute(top, vec![]).await?.convert()?;
             slider.send_keys(HOME).await?;
-            assert!(page.text_of(".outcome").await?.contains("No violations"));
+            assert!(page.text_of(".outcome").await?.contains("No damage"));
             // A phone keeps it in place by scrolling, which goes by whole pixels.
             let after: f64 = page.execute(top, vec![]).await?.convert()?;
             assert!((after - before).abs() < 1.0, "from {before} to {after}");
@@ -286,7 +286,7 @@ fn safe_data_is_distinguished_from_corrupted_data() -> anyhow::Result<()> {
         assert!(page.text_of(".verdict-error .data-summary").await?.contains("deposit was lost"));
         page.choose("compare", "fenced").await?;
         let summary = page.text_of("[data-compared=fenced] .data-summary").await?;
-        assert!(summary.contains("late write was rejected"));
+        assert!(summary.contains("but the store rejected"));
         page.choose("lock", "fenced").await?;
         page.query(By::Css(".verdict.verdict-ok")).first().await?;
         page.ensure_clean_console().await

@@ -142,7 +142,7 @@ fn dragging_a_pause_can_be_undone() -> anyhow::Result<()> {
         page.action_chain().move_to_element_center(&pause).click().perform().await?;
         page.click(".selected-item .delete").await?;
         assert!(page.find_all(By::Css(".timeline .bars .paused")).await?.is_empty());
-        assert!(page.text_of(".outcome").await?.contains("No violations"));
+        assert!(page.text_of(".outcome").await?.contains("No damage"));
         page.ensure_clean_console().await
     })
 }

@@ -26,7 +26,7 @@ pub fn Explanation(properties: &ExplanationProperties) -> Html {
     let ExplanationProperties { language, loaded, dispatch } = properties;
     let Ok(run) = loaded.run() else { return Html::default() };
     let messages = messages(*language);
-    let key_point = Some(loaded.scenario.takeaway.in_language(*language)).filter(|text| !text.is_empty());
+    let key_point = loaded.key_point().map(|text| text.in_language(*language));
     let sentence = |text: &Text, event: usize| {
         let onclick = dispatch.reform(move |_| {
             browser::dom::reveal(".timelines");

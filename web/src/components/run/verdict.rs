@@ -8,7 +8,7 @@ use locklab_core::tr;
 use yew::{Callback, Html, Properties, classes, component, html};
 
 use crate::browser;
-use crate::components::outcome::{property_row, sum, summary, verdict_style};
+use crate::components::outcome::{Detail, property_row, sum, summary, verdict_style};
 use crate::components::prose::{coverage, with_code};
 use crate::messages::messages;
 use crate::state::{Action, DesignAction, Edit, LoadedRun, Panel, SearchAction, ShownRun, State};
@@ -21,7 +21,7 @@ pub fn verdict_line(state: &State, dispatch: &Callback<Action>) -> Html {
     // One run's verdict must not reassure beside a search that has found worse.
     let ((symbol, color), verdict) = match state.has_worse_run() {
         true => (("!", None), tr!("The search found a worse run than this one")),
-        false => (verdict_style(run.report.ending()), run.headline.verdict.clone()),
+        false => (verdict_style(run.report.run_verdict), run.headline.verdict.title()),
     };
     let in_panel = |action: Action| {
         dispatch.reform(move |_| {
@@ -36,7 +36,7 @@ pub fn verdict_line(state: &State, dispatch: &Callback<Action>) -> Html {
                     <span class="symbol" aria-hidden="true">{ symbol }</span>
                     { verdict.in_language(language) }
                 </span>
-                <span class="data-summary">{ with_code(&summary(loaded, language)) }</span>
+                <span class="data-summary">{ with_code(&summary(loaded, Detail::Notes, language)) }</span>
             </p>
             <button type="button" class="why" onclick={in_panel(Action::ShowPanel(Panel::Explanation))}>
                 { messages.why }
@@ -75,7 +75,7 @@ pub fn PropertyList(properties: &PropertyListProperties) -> Html {
     let messages = messages(*language);
     let row = |label, class, verdict| property_row(label, class, &run.report.properties_with(&verdict), *language);
     html! {
-        <section class={classes!("card", "properties", verdict_style(run.report.ending()).1)}>
+        <section class={classes!("card", "properties", verdict_style(run.report.run_verdict).1)}>
             { sum(run, *language) }
             { violations(run, *language) }
             if let Some(unchecked) = run.report.unchecked(&run.history.header) {

@@ -70,11 +70,13 @@ impl Mishap {
             Mishap::SlowWork => {
                 tr!("**v5 repairs this** by renewing the TTL, at a price: a holder that hangs keeps everybody waiting.")
             }
-            Mishap::Pause => tr!(
-                "**Fencing repairs this** by rejecting the late write, at a price: the store must check every token."
-            ),
+            Mishap::Pause => {
+                tr!(
+                    "**v6 fencing repairs this** by rejecting the late write, at a price: the store must check every token."
+                )
+            }
             Mishap::Failover => {
-                tr!("**Redlock avoids this**, at the price of five masters. Fencing issues token 1 twice, and fails \
+                tr!("**Redlock avoids this**, at the price of five masters. v6 issues token 1 twice, and fails \
                  because its first `UPDATE` accepts an equal token.")
             }
         }

@@ -58,8 +58,8 @@ impl Rung {
         },
         Rung {
             lock: "fenced",
-            name: msg!("v6"),
-            commands: msg!("fencing token"),
+            name: msg!("v6 fencing"),
+            commands: msg!("token"),
             record: [Passed, Passed, Passed, Passed, Passed, Failed],
         },
         Rung {

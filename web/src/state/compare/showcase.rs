@@ -1,6 +1,6 @@
 //! The front page's ladder: one sale under each version of the lock, with something going wrong.
 
-use locklab_core::checker::{Ending, Property, Report, check};
+use locklab_core::checker::{Property, Report, RunVerdict, check};
 use locklab_core::choices::Choices;
 use locklab_core::history::History;
 use locklab_core::i18n::Text;
@@ -229,23 +229,20 @@ impl Showcase {
 /// Returns whether the stock is right under rising tokens that the store checks. That is no luck, even if no write was
 /// rejected: a late write is accepted only until the next holder stores its token, and that holder then reads it.
 fn is_ordered_by_tokens(history: &History, report: &Report) -> bool {
-    matches!(report.ending(), Ending::IntactByLuck | Ending::LockViolated)
+    report.run_verdict >= RunVerdict::LockFailed
         && history.header.checks_tokens()
         && !report.verdict(Property::FencingMonotonic).is_violated()
 }
 
 /// Says what happened to the last item.
 fn outcome(report: &Report, row: &LadderRow) -> Text {
-    match (row.picture_mark(), report.ending()) {
+    match (row.mark, report.run_verdict) {
         (ResultMark::Passed, _) if row.longest_wait > TTL => {
             tr!("Not oversold, but a wait of {time}", time = Rounded(row.longest_wait))
         }
-        (ResultMark::Passed, _) => Rung::meaning(ResultMark::Passed).text(),
-        (_, Ending::DataCorrupted) if report.verdict(Property::NoOversell).is_violated() => tr!("Oversold"),
-        (_, Ending::Blocked) => tr!("Locked for ever"),
-        (_, Ending::LockViolated | Ending::IntactByLuck | Ending::GuardedInDoubt) => {
-            Rung::meaning(ResultMark::Risky).text()
-        }
+        (_, RunVerdict::DataCorrupted) if report.verdict(Property::NoOversell).is_violated() => tr!("Oversold"),
+        (_, RunVerdict::LockStuck) => tr!("Locked for ever"),
+        (ResultMark::Passed | ResultMark::Risky, _) => Rung::meaning(row.mark).text(),
         _ => row.outcome.clone(),
     }
 }

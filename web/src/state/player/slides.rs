@@ -10,7 +10,7 @@ use locklab_core::checker::{Property, RunVerdict};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::teach::lesson::{Cue, Demo, Lesson, LessonError, Narration, Picture, QuizOption};
 use locklab_core::tr;
-use locklab_core::view::{Element, Focus, LaneId, Point, decisive_events, key_moments};
+use locklab_core::view::{Element, Focus, Point, decisive_events, key_moments};
 
 use crate::state::{Chapter, LoadedRun, NotLoaded, RunSource, Runner, ShownRun, Stage, story};
 
@@ -306,43 +306,24 @@ impl Deck {
     }
 }
 
-/// Returns the scenario's takeaway if the scenario and its lock are unchanged, or else a summary of the outcome.
+/// Returns the key point, or else a summary of the outcome.
 fn conclusion(loaded: &LoadedRun, run: &ShownRun) -> Text {
-    let takeaway = &loaded.scenario.takeaway;
-    let is_as_written = !loaded.is_changed() && *loaded.scenario.lock.kind == *loaded.lock;
-    if is_as_written && !takeaway.english().is_empty() {
-        return takeaway.clone();
-    }
-    run.headline.event.clone().unwrap_or_default()
+    loaded.key_point().or(run.headline.event.as_ref()).cloned().unwrap_or_default()
 }
 
 /// Returns the answers to "How will this run end?", each with whether it is correct. Empty if there is no verdict.
 fn verdict_answers(run: &ShownRun) -> Vec<(Text, bool)> {
-    // An index into `answers` below.
-    let correct = match run.report.run_verdict {
-        RunVerdict::NoViolations => 0,
-        RunVerdict::LockLeftBehind
-        | RunVerdict::RunsMissed
-        | RunVerdict::RequestFailed
-        | RunVerdict::WorkWasted
-        | RunVerdict::DataSafe
-        | RunVerdict::LockViolated => 1,
-        RunVerdict::DataCorrupted => 2,
-        RunVerdict::HalfDone => 3,
-        RunVerdict::NotJudged | RunVerdict::Unknown | RunVerdict::NotTested => return Vec::new(),
+    let correct = run.report.run_verdict;
+    if correct == RunVerdict::NotJudged {
+        return Vec::new();
+    }
+    let answers = match correct {
+        RunVerdict::WorkRepeated | RunVerdict::WorkNotDone => {
+            [RunVerdict::NoDamage, RunVerdict::WorkNotDone, RunVerdict::WorkRepeated, RunVerdict::LockStuck]
+        }
+        _ => [RunVerdict::NoDamage, RunVerdict::LockFailed, RunVerdict::LockStuck, RunVerdict::DataCorrupted],
     };
-    let mut lanes = (0..).map(LaneId).zip(&run.scene.lanes);
-    let has_data = lanes.any(|(id, lane)| lane.owner.receives_effects() && run.scene.is_used(id));
-    let mut answers = vec![tr!("No property is violated.")];
-    if has_data || run.report.run_verdict == RunVerdict::DataCorrupted {
-        answers.extend([tr!("The lock fails, but no data is corrupted."), tr!("The data is corrupted.")]);
-    } else {
-        answers.push(tr!("The lock fails."));
-    }
-    if run.history.header.clients.iter().any(|client| client.required_effects().count() > 1) && has_data {
-        answers.push(tr!("An operation is left half done."));
-    }
-    answers.into_iter().enumerate().map(|(index, answer)| (answer, index == correct)).collect()
+    answers.into_iter().map(|answer| (answer.title(), answer == correct)).collect()
 }
 
 /// Runs a demo for a lesson about these properties.
@@ -384,6 +365,6 @@ fn graded_answers(chapter: &Chapter, run: &ShownRun) -> Result<Vec<(Text, bool)>
         |property: &Property| options.iter().any(|option| option.claim.properties().any(|named| named == *property));
     let verdicts = run.report.verdicts.iter().filter(|(property, verdict)| verdict.is_violated() || claimed(property));
     let verdicts = verdicts.map(|(property, verdict)| Text::same(format!("`{} {}`", verdict.name(), property.name())));
-    let hint = Some(Text::join_clauses([run.headline.verdict.clone()].into_iter().chain(verdicts)));
+    let hint = Some(Text::join_clauses([run.headline.verdict.title()].into_iter().chain(verdicts)));
     Err(LessonError { line: options[0].claim.line, message: tr!("no answer is true of the run"), hint })
 }

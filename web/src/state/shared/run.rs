@@ -211,6 +211,12 @@ impl LoadedRun {
         Adaptation::note(&self.run().ok()?.coverage.adaptations)
     }
 
+    /// Returns the scenario's takeaway, if it has one, and neither the scenario nor its lock has been changed.
+    pub fn key_point(&self) -> Option<&Text> {
+        let is_as_written = !self.is_changed() && *self.scenario.lock.kind == *self.lock;
+        Some(&self.scenario.takeaway).filter(|takeaway| is_as_written && !takeaway.english().is_empty())
+    }
+
     /// Returns whether the scenario has been modified.
     pub fn is_changed(&self) -> bool {
         self.changes.is_some()

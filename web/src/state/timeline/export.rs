@@ -49,7 +49,7 @@ impl State {
 
     /// Returns a figure's heading: the run's lock, and its verdict unless playback has not revealed it yet.
     fn heading(&self, loaded: &LoadedRun) -> String {
-        let mut parts = vec![tr!("Lock: {lock}", lock = loaded.lock.as_str())];
+        let mut parts = vec![tr!("Lock: {lock}", lock = locklab_core::api::lock_label(&loaded.lock))];
         match loaded.run() {
             Ok(_) if self.hides_future() => {}
             Ok(run) => parts.push(run.headline.text()),

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use locklab_core::api::explore::{ExploreReport, ExploreRequest};
-use locklab_core::checker::Ending;
+use locklab_core::checker::RunVerdict;
 use locklab_core::search::scenario_budget;
 use locklab_core::simulator::{FaultBudget, FaultClass};
 
@@ -36,10 +36,10 @@ impl State {
         Some(JobRequest::Explore(search.request.clone()))
     }
 
-    /// Returns whether to offer a search. A run that has damaged the data or is deadlocked already shows a failure.
+    /// Returns whether to offer a search. A run that has done harm already shows a failure.
     pub fn offers_search(&self) -> bool {
-        let has_failed = |ending| matches!(ending, Ending::DataCorrupted | Ending::HalfDone | Ending::Blocked);
-        !self.loaded.is_imported() && self.loaded.run().is_ok_and(|run| !has_failed(run.report.ending()))
+        !self.loaded.is_imported()
+            && self.loaded.run().is_ok_and(|run| run.report.run_verdict >= RunVerdict::LockFailed)
     }
 
     /// Returns whether the search has found a run that ends worse than the one on the timeline.

@@ -70,7 +70,7 @@ fn damage(rows: &[&CompareRow]) -> Text {
     };
     let checks = sufficient_checks(rows).into_iter().take(MAX_CHECKS).map(Protection::title);
     match checks.reduce(|first, second| tr!("{first} or {second}", first, second)) {
-        Some(checks) => tr!("{harm}; with {checks}, no test did", harm, checks),
+        Some(checks) => tr!("{harm}; {checks} kept it intact", harm, checks),
         None => harm,
     }
 }

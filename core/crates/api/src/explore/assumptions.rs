@@ -49,14 +49,8 @@ impl ExploreReport {
     /// Returns a clause about what `locklab run` finds, if that is worse than the search's result or contradicts it.
     pub fn contradiction(&self) -> Option<Text> {
         let run = self.scripted_run.as_ref()?;
-        if run.verdict == RunVerdict::DataCorrupted && self.run_verdict != RunVerdict::DataCorrupted {
-            if run.violated.contains(&Property::NoOverlap) {
-                return Some(tr!("the scenario as written lets the work overlap"));
-            }
-            return Some(tr!("the scenario as written corrupts the data"));
-        }
-        if run.verdict == RunVerdict::HalfDone && self.run_verdict > RunVerdict::HalfDone {
-            return Some(tr!("the scenario as written leaves an operation half done"));
+        if run.verdict < self.run_verdict.min(RunVerdict::LockFailed) {
+            return Some(tr!("the scenario as written ends with \"{label}\"", label = run.verdict.title()));
         }
         let holding = self.properties_with(SearchVerdict::Holds);
         let violates_holding = run.violated.iter().any(|property| holding.contains(property));

@@ -13,9 +13,6 @@ impl ExploreReport {
     /// Returns the one-line conclusion, such as "Data corrupted: B's deposit was lost".
     pub fn headline(&self) -> Text {
         match self.contradiction().or_else(|| self.reservation()) {
-            Some(reservation) if self.verdict == SearchVerdict::Holds => {
-                tr!("The search found nothing within its bounds, but {reservation}", reservation)
-            }
             Some(contradiction) => tr!("{finding}, but {contradiction}", finding = self.conclusion(), contradiction),
             None => self.conclusion(),
         }
@@ -61,14 +58,17 @@ impl ExploreReport {
 
     /// Returns the conclusion of the search alone, without regard to what `locklab run` finds.
     fn conclusion(&self) -> Text {
-        let damage = self.counterexamples().filter(|(_, example)| example.corrupts_data).map(|(property, _)| property);
-        let title = self.run_verdict.title_for(&Vec::from_iter(damage));
+        let title = self.run_verdict.title();
         let detail = match (self.verdict, self.stopped) {
-            (SearchVerdict::Holds, _) => return tr!("{title} within the search bounds", title),
+            (SearchVerdict::Holds, _) if self.run_verdict == RunVerdict::NoDamage => {
+                return tr!("{title} within the search bounds", title);
+            }
+            (SearchVerdict::Holds, _) => tr!("the search found nothing within its bounds"),
             (SearchVerdict::Violated, _) => match self.counterexamples().next() {
-                Some((Property::NoDeadlock, worst)) if worst.is_stuck => {
-                    return tr!("Lock stuck: {event}", event = worst.what_happened);
-                }
+                Some((_, worst)) if self.run_verdict == RunVerdict::NoDamage => tr!(
+                    "{failure}, but the data stayed intact in every run within the search bounds",
+                    failure = worst.what_happened
+                ),
                 Some((_, worst)) => worst.what_happened.clone(),
                 None => return title,
             },

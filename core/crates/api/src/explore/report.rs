@@ -25,8 +25,7 @@ pub struct ExploreReport {
     pub lock: String,
     /// The verdict over all properties. `Holds` requires that every requested property and kind of fault was tested.
     pub verdict: SearchVerdict,
-    /// The verdict refined by the effect on the data. [`RunVerdict::DataSafe`] means that some runs put the data at
-    /// risk, but none within the bounds corrupted it.
+    /// The worst verdict of a run within the bounds. It decides the label and the exit code.
     pub run_verdict: RunVerdict,
     /// The combined coverage of the explored runs.
     pub coverage: CoverageReport,
@@ -106,10 +105,6 @@ impl ExploreReport {
             let counterexample = stored.map(|stored| stored.report(property)).transpose()?;
             properties.push(PropertyResult { property, verdict, counterexample });
         }
-        properties.sort_by_key(|result| {
-            let rank = result.counterexample.as_ref().map(|example| (result.property.rank(), example.cost));
-            (rank.is_none(), rank)
-        });
         let bounds = Bound::union(job.bounds(), summary.caps);
         let mut coverage = CoverageReport::of_search(&summary.coverage, plan, job.search.budget()).with_changes(
             job.written.ignored_settings(&job.lock, ExecutionMode::Search),
@@ -129,17 +124,24 @@ impl ExploreReport {
         let needs_unknown_holder = properties.iter().any(|result| result.property.is_untracked(header));
         let used = job.loaded.adapted_to(&job.lock).scenario.lock.retry;
         let retry = LongerRetry { stated: job.written.scenario.lock.retry, used };
-        Ok(ExploreReport {
+        let otherwise = verdict_of_lock_failure(&properties, &coverage, header);
+        let verdict_of = |example: &CounterexampleReport| example.verdict.unwrap_or(otherwise);
+        properties.sort_by_key(|result| {
+            let example = result.counterexample.as_ref();
+            let rank = example.map(|it| (verdict_of(it), it.verdict.is_none(), result.property.rank(), it.cost));
+            (rank.is_none(), rank)
+        });
+        let run_verdict = match properties.first().and_then(|worst| worst.counterexample.as_ref()) {
+            Some(worst) => verdict_of(worst),
+            None if verdict == SearchVerdict::Holds => RunVerdict::NoDamage,
+            None => RunVerdict::NotJudged,
+        };
+        let mut report = ExploreReport {
             scenario: job.loaded.scenario.name.to_string(),
             title: job.loaded.scenario.title.clone(),
             lock: job.lock.name.to_string(),
             verdict,
-            run_verdict: match verdict {
-                SearchVerdict::NotApplicable | SearchVerdict::NotTested => RunVerdict::NotTested,
-                SearchVerdict::Holds => RunVerdict::NoViolations,
-                SearchVerdict::Unknown => RunVerdict::Unknown,
-                SearchVerdict::Violated => effect_on_data(&properties, &coverage, header),
-            },
+            run_verdict,
             untracked: if needs_unknown_holder { header.untracked().cloned() } else { None },
             coverage,
             states: summary.states,
@@ -151,7 +153,12 @@ impl ExploreReport {
             longer_retry: (retry.used != retry.stated).then_some(retry),
             bounds,
             properties,
-        })
+        };
+        let fails_as_written = report.scripted_run.as_ref().is_some_and(|run| run.verdict.is_failure());
+        if stopped.is_some() || (fails_as_written && report.contradiction().is_some()) {
+            report.run_verdict = run_verdict.min(RunVerdict::NotJudged);
+        }
+        Ok(report)
     }
 
     /// Returns the properties that have the given verdict.
@@ -165,40 +172,21 @@ impl ExploreReport {
     }
 }
 
-/// Classifies a search that found a violation.
+/// Returns the verdict for a violation that is no harm by itself, such as two holders at once.
 ///
-/// A harmless counterexample says nothing about other runs, so "data safe" requires that the integrity
+/// A harmless counterexample says nothing about other runs, so "no damage" requires that the integrity
 /// properties (no lost update, no oversell, exactly once) hold where they were tested, and that none is unknown.
-fn effect_on_data(results: &[PropertyResult], coverage: &CoverageReport, header: &Header) -> RunVerdict {
-    if results.iter().flat_map(|result| &result.counterexample).any(|counterexample| counterexample.corrupts_data) {
-        return RunVerdict::DataCorrupted;
-    }
+fn verdict_of_lock_failure(results: &[PropertyResult], coverage: &CoverageReport, header: &Header) -> RunVerdict {
     let verdict = |property| {
         let result = results.iter().find(|result| result.property == property);
         result.map_or(SearchVerdict::Unknown, |result| result.verdict)
     };
-    if verdict(Property::AllOrNothing) == SearchVerdict::Violated {
-        return RunVerdict::HalfDone;
-    }
-    if verdict(Property::NoMissedRun) == SearchVerdict::Violated {
-        return RunVerdict::RunsMissed;
-    }
-    if verdict(Property::NoWastedWork) == SearchVerdict::Violated
-        && verdict(Property::NoDeadlock) != SearchVerdict::Violated
-    {
-        return RunVerdict::WorkWasted;
-    }
-    if verdict(Property::NoOutdatedRead) == SearchVerdict::Violated
-        && verdict(Property::NoDeadlock) != SearchVerdict::Violated
-    {
-        return RunVerdict::NotJudged;
-    }
     let is_safe = Property::INTEGRITY.into_iter().map(verdict).max() == Some(SearchVerdict::Holds);
     let may_be_half_done =
         Property::AllOrNothing.applies_to(header) && verdict(Property::AllOrNothing) == SearchVerdict::Unknown;
     if is_safe && !may_be_half_done && coverage.reached.contains(&Situation::DataAtRisk) {
-        RunVerdict::DataSafe
+        RunVerdict::NoDamage
     } else {
-        RunVerdict::LockViolated
+        RunVerdict::LockFailed
     }
 }

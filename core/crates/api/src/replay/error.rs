@@ -59,7 +59,7 @@ impl ReplayCodeError {
         match self {
             ReplayCodeError::UnsupportedVersion { .. } => tr!("upgrade Locklab"),
             ReplayCodeError::MissingPrefix | ReplayCodeError::InvalidCharacter { .. } => tr!(
-                "a replay code starts with L{supported}-; copy it from the last line of a report or the end of a shared link",
+                "a replay code starts with L{supported}-; copy it from a report made with -v, or the end of a shared link",
                 supported = VERSION
             ),
             ReplayCodeError::TooLong | ReplayCodeError::Corrupted | ReplayCodeError::Malformed => {

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use locklab_checker::{Completion, Harm, Property, Report, RunVerdict, Verdict, check};
+use locklab_checker::{Completion, Harm, Property, Report, Verdict, check};
 use locklab_explain::{CauseKind, RootCause, root_causes};
 use locklab_history::time::Time;
 use locklab_history::{EndReason, Environment, Header, History, OperationOutcome};
@@ -94,7 +94,7 @@ struct Experiment {
 
 /// Fills in the trigger of each root cause of `run`: the faults and settings that it needs. `run` executed `plan`.
 pub(super) fn add_triggers(run: &mut CheckedRun, scenario: &Scenario, plan: &Plan, choices: &ChoiceSpec) {
-    if !run.report.run_verdict.is_violation() {
+    if run.report.violations.is_empty() {
         return;
     }
     let time_limit = plan.time_limit.or_else(|| time_for_reruns(&run.history));
@@ -228,10 +228,7 @@ impl Experiment {
         });
         // The settings without which the cause remains, but no longer corrupts the data.
         let harmful = self.removals(Removal::Setting, |rerun| {
-            corrupts_data
-                && rerun.is_success
-                && rerun.has_cause(cause) == Some(true)
-                && rerun.report.run_verdict == RunVerdict::DataSafe
+            corrupts_data && rerun.is_success && rerun.has_cause(cause) == Some(true) && rerun.report.data_survived
         });
         let damage = harmful.first().map(|setting| tr!("Without {setting}, the data stays safe.", setting));
         // The fault-free re-run matters only if no single fault is necessary.

@@ -3,39 +3,28 @@
 //! A *full* document (`-v`, Markdown or HTML) has everything. A short one leaves out background, but no cause.
 //! The *key point* is the lesson that the scenario's author wrote, and the *expectation* is its `[expect]` table.
 
-use locklab_checker::{Ending, Property, RunVerdict, Verdict};
+use locklab_checker::{Property, RunVerdict, Verdict};
 use locklab_explain::RootCause;
 use locklab_i18n::{Language, Text, tr};
 use locklab_view::document::{Document, Inline, Table, TextTone};
 
-use super::{CheckedRun, ExpectationResult, Reproducibility, RunResult, RunStatus};
+use super::{CheckedRun, ExpectationResult, Reproducibility, RunFix, RunResult, RunStatus};
 use crate::CoverageReport;
 use crate::replay::Override;
-
-/// A longer replay command, such as one that contains a user's file, is only in the full report.
-const MAX_REPLAY_LEN: usize = 110;
 
 impl RunResult {
     /// Returns what happened in one line, and its tone.
     pub fn headline(&self) -> (Text, TextTone) {
         let Some(run) = self.checked() else { return (tr!("Not applicable"), TextTone::Muted) };
-        let text = run.report.headline(&run.history).text();
-        let text = match run.history.header.inconclusive() {
-            Some(cause) => tr!("Inconclusive: {cause}. Seen: \"{text}\"", cause, text),
-            None => text,
-        };
-        (text, run.ending().into())
+        (run.report.headline(&run.history).text(), run.report.run_verdict.into())
     }
 
     /// Returns the report's first and last line: the headline, and whether it contradicts the expectation.
     pub fn conclusion(&self) -> Inline {
         let (headline, tone) = self.headline();
         match self.as_expected() {
-            Some(false) if self.verdict() == Some(RunVerdict::NoViolations) => {
-                TextTone::Error.text(tr!("Not as expected: the scenario expects a different result"))
-            }
             Some(false) => {
-                tone.text(headline) + TextTone::Plain.text(tr!(", but the scenario expects a different result"))
+                tone.text(headline) + TextTone::Error.text(tr!(" (the scenario expects a different result)"))
             }
             Some(true) | None => tone.text(headline),
         }
@@ -52,15 +41,12 @@ impl RunResult {
             RunStatus::NotApplicable { reason, .. } => doc.paragraph(reason),
             RunStatus::Checked(run) => {
                 write_setup(doc, run, &[], doc.is_full());
-                run.write_explanation(doc, run.fix.advice().or_else(|| run.reason_for_no_fix()));
+                run.write_explanation(doc, run.fix.get());
                 write_findings(doc, run);
                 doc.gap();
                 doc.in_full(|doc| write_metrics(doc, run));
-                // The text is about the servers, faults and settings in the file.
-                if run.adaptations.is_empty() && run.replay_code.iter().all(|code| code.overrides.is_empty()) {
-                    write_key_point(doc, self);
-                }
-                write_replay(doc, run, replay_flags);
+                write_key_point(doc, &self.takeaway);
+                doc.in_full(|doc| write_replay(doc, run, replay_flags));
             }
         }
         doc.conclude(self.conclusion());
@@ -90,7 +76,7 @@ impl CheckedRun {
 
     /// Adds the part of a report that explains the run, with its fix if one is found.
     pub fn write_cause_and_timeline(&self, doc: &mut Document) {
-        self.write_explanation(doc, self.fix.get().filter(|fix| !fix.edits.is_empty()).map(|fix| fix.text.clone()));
+        self.write_explanation(doc, self.fix.get().filter(|fix| !fix.edits.is_empty()));
     }
 
     /// Returns the headline's notes and the final values.
@@ -99,22 +85,15 @@ impl CheckedRun {
         sentences.reduce(|left, right| tr!("{left} {right}", left, right))
     }
 
-    /// Says why a run with two holders has no fix.
-    fn reason_for_no_fix(&self) -> Option<Text> {
-        let is_unsafe =
-            self.ending() == Ending::LockViolated && self.report.verdict(Property::MutualExclusion).is_violated();
-        (is_unsafe && self.replay_code.is_some() && self.report.setback(&self.history).is_none())
-            .then(|| tr!("No fix was tested, because this run put no data at stake."))
-    }
-
-    fn write_explanation(&self, doc: &mut Document, fix: Option<Text>) {
+    fn write_explanation(&self, doc: &mut Document, fix: Option<&RunFix>) {
         let causes = &self.explanation.causes;
         let stories = self.explanation.stories();
         let harmless = causes.iter().filter(|cause| cause.properties.is_empty() && !stories.contains(&cause.story));
         doc.gap();
         doc.compact_field(tr!("Why"), &stories);
         doc.compact_field(tr!("Warning"), harmless.map(|cause| &cause.story));
-        doc.compact_field(tr!("Fix"), fix);
+        let ruled_out = fix.and_then(|fix| fix.ruled_out.clone()).filter(|_| doc.is_full());
+        doc.compact_field(tr!("Fix"), fix.map(|fix| fix.text.clone()).into_iter().chain(ruled_out));
         doc.gap();
         doc.in_full(|doc| {
             doc.section(tr!("Step by step"), |doc| {
@@ -164,8 +143,8 @@ pub struct Verdicts<'a> {
     pub holding: Vec<Property>,
     /// The properties that apply, but whose precondition no run reached.
     pub untested: Vec<Property>,
-    /// The overall verdict.
-    pub overall: RunVerdict,
+    /// Whether no property was tested.
+    pub is_untested: bool,
     /// The coverage of the runs.
     pub coverage: &'a CoverageReport,
 }
@@ -181,7 +160,7 @@ impl Verdicts<'_> {
             doc.paragraph(property_list(&self.unknown));
             self.unknown_reasons.iter().for_each(|reason| doc.paragraph(reason));
         });
-        if self.overall == RunVerdict::NotTested {
+        if self.is_untested {
             self.write_coverage(doc);
         } else {
             doc.in_full(|doc| self.write_coverage(doc));
@@ -253,10 +232,10 @@ fn write_what_was_real(doc: &mut Document, runs: &[&CheckedRun]) {
     }
 }
 
-/// Lists the verdicts of the applicable properties, ineffective faults, and differences from the expectation.
+/// Lists the verdicts of the applicable properties, warnings, and differences from the expectation.
 fn write_findings(doc: &mut Document, run: &CheckedRun) {
     let verdicts = Verdicts {
-        overall: run.report.run_verdict,
+        is_untested: run.report.is_untested(),
         violated: run.report.violated().map(|property| (property, run.report.violation_name(property))).collect(),
         unchecked: run.report.unchecked(&run.history.header),
         // At the limit on steps that is every property, and the warning below says why.
@@ -275,11 +254,9 @@ fn write_findings(doc: &mut Document, run: &CheckedRun) {
         doc.field(tr!("Guard"), note);
     }
     doc.field(tr!("Assumes"), Text::join_clauses(run.assumptions.clone()));
-    // Without these warnings, a reader could conclude that the lock tolerated the faults.
-    let ineffective = run.report.ineffective_faults.iter().map(|fault| &fault.reason);
     let cut_off = run.cut_off_warning();
     let caveats = [&run.other_deployment, &run.long_delivery].into_iter().flatten();
-    for warning in cut_off.iter().chain(ineffective).chain(caveats) {
+    for warning in cut_off.iter().chain(caveats) {
         doc.field(TextTone::Warning.text(tr!("Warning")), warning);
     }
     if run.expectation == ExpectationResult::Met && doc.is_full() {
@@ -292,9 +269,13 @@ fn write_findings(doc: &mut Document, run: &CheckedRun) {
 
 /// Says what a failure of the lock meant for the data, where the headline leaves that open.
 fn data_note(run: &CheckedRun) -> Option<Text> {
-    match run.ending() {
-        Ending::IntactByLuck => Some(Text::join_clauses(run.report.protection(&run.history))),
-        Ending::LockViolated => Some(tr!("This run does not show whether the data is safe.")),
+    match run.report.run_verdict {
+        RunVerdict::NoDamage if run.report.data_survived && !run.report.is_guarded() => {
+            Some(Text::join_clauses(run.report.protection(&run.history)))
+        }
+        RunVerdict::LockFailed if !run.report.data_survived => {
+            Some(tr!("This run does not show whether the data is safe."))
+        }
         _ => None,
     }
 }
@@ -312,27 +293,16 @@ fn write_metrics(doc: &mut Document, run: &CheckedRun) {
     doc.section(tr!("Metrics"), |doc| doc.table(table));
 }
 
-fn write_key_point(doc: &mut Document, result: &RunResult) {
-    // The text describes the scenario's intended result, so a run that may differ from that gets a neutral heading.
-    let heading = match result.as_expected() {
-        Some(true) => tr!("Key point"),
-        Some(false) | None => tr!("About this scenario"),
-    };
+fn write_key_point(doc: &mut Document, takeaway: &Text) {
     if doc.is_full() {
-        doc.section(heading, |doc| doc.paragraph(&result.takeaway));
+        doc.section(tr!("Key point"), |doc| doc.paragraph(takeaway));
     } else {
-        doc.field(heading, &result.takeaway);
+        doc.field(tr!("Key point"), takeaway);
     }
 }
 
 fn write_replay(doc: &mut Document, run: &CheckedRun, flags: &str) {
     let Some(command) = run.replay_command(flags) else { return };
-    if !doc.is_full() {
-        if command.len() - flags.len() <= MAX_REPLAY_LEN {
-            doc.field_with(tr!("Replay"), |doc| doc.command(&command));
-        }
-        return;
-    }
     let digest = match run.timing {
         Reproducibility::Deterministic => tr!(" (digest {digest})", digest = run.history.digest().short()),
         Reproducibility::WallClock => Text::default(),

@@ -2,10 +2,10 @@
 
 use std::sync::{Arc, OnceLock};
 
-use locklab_checker::{Blockage, Ending, Harm, LockWait, Report, Setback, Target};
-use locklab_edits::fix::{Advice, Fix, Goal, NoFix, OnlyOwnRun, Problem, Reach, TrialRun, find};
+use locklab_checker::{Harm, Report, Target};
+use locklab_edits::fix::{Advice, Fix, Goal, NoFix, OnlyOwnRun, Problem, Reach, Setback, TrialRun, find};
 use locklab_edits::{Design, Edit, wording};
-use locklab_history::time::{Rounded, Span};
+use locklab_history::time::Span;
 use locklab_history::{Environment, History};
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
@@ -19,6 +19,9 @@ use crate::replay::ChoiceSpec;
 pub struct RunFix {
     /// The edits and how the run ends with them, or else why there are none.
     pub text: Text,
+    /// The kinds of edit that the file's `ruled_out` kept out of the search, as a sentence.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ruled_out: Option<Text>,
     /// The ids of the edits, such as `version`. Empty if no fix was found.
     pub edits: Vec<String>,
     /// The edited scenario that was simulated, as TOML.
@@ -95,22 +98,22 @@ struct FailedRun {
 impl FailedRun {
     fn solve(&self) -> Option<RunFix> {
         let Advice { fix, excluded } = find(Problem::new(&self.design, &self.goal), &mut OnlyOwnRun);
-        let (mut sentences, design) = match &fix {
+        let (sentences, design) = match &fix {
             Ok(fix) => (self.describe(fix), Some(&fix.design)),
             Err(_) if matches!(self.goal, Goal::Relieve(_)) => return None,
             Err(reason) => (vec![describe_failure(*reason)], None),
         };
         let names = Text::list(excluded.iter().map(|kind| format!("`{}`", kind.name())));
-        sentences.extend((!excluded.is_empty()).then(|| tr!("The file rules out {names}.", names)));
         Some(RunFix {
             text: sentences.into_iter().reduce(|left, right| tr!("{left} {right}", left, right))?,
+            ruled_out: (!excluded.is_empty()).then(|| tr!("The file rules out {names}.", names)),
             edits: design.map(Design::edit_ids).unwrap_or_default(),
             scenario: design.map(|design| design.scenario.to_toml()),
         })
     }
 
     fn describe(&self, Fix { design, run, reach }: &Fix) -> Vec<Text> {
-        let edits = wording::capitalized(&wording::instructions(&self.design, design));
+        let edits = wording::instructions(&self.design, design).capitalized();
         let adds_claim = design.edits.iter().any(|edit| matches!(edit, Edit::Claim));
         let shortens_lease = design.edits.iter().any(|edit| matches!(edit, Edit::ShortLease(_)));
         let has_harm = run.report.harms(&run.history.header).iter().any(|harm| *harm != Harm::MissedRun);
@@ -129,7 +132,7 @@ impl FailedRun {
                 Goal::Relieve(setback) => Some(describe_relief(*setback, run)),
             },
             repeats_work.then(|| tr!("The work before the write still runs twice.")),
-            shortens_lease.then(|| tr!("A long pause can outlast the shorter lease.")),
+            shortens_lease.then(|| tr!("The price is that a long pause can outlast the shorter lease.")),
             (*reach == Reach::Rarer)
                 .then(|| tr!("This only makes the harm rarer: a much longer fault brings it back.")),
             adds_claim.then(|| tr!("A crash can then lose the job, and somebody must clear its claim.")),
@@ -142,25 +145,24 @@ impl FailedRun {
 /// Says how the run ends without `harm`. If that was an outage, it also says what is left of it.
 fn describe_result(harm: Harm, design: &Design, run: &TrialRun) -> Text {
     // The balance would lack the rejected update, and so look like the damage.
-    if matches!(harm, Harm::Damage(_)) && design.checks_tokens() && run.report.ending() == Ending::Guarded {
+    if matches!(harm, Harm::Damage(_)) && design.checks_tokens() && run.report.is_guarded() {
         return tr!("The same run then rejects the stale write, and does no damage.");
     }
     if harm == Harm::MissedRun && run.report.misses_only_starts() {
         return tr!("The same run then misses only the runs that no client is there to start.");
     }
     let result = describe_balance(harm, run).unwrap_or_else(|| describe_absence(harm, run));
-    let rest = match (harm, run.report.setback(&run.history)) {
+    let costs = run.report.costs(&run.history);
+    let rest = match (harm, Setback::of(&run.history, &run.report)) {
         _ if run.report.harms(&run.history.header).contains(&Harm::MissedRun) => {
             let count = run.report.metrics.missed_runs;
             tr!("It still misses {count} run of the job." | "It still misses {count} runs of the job.", count)
         }
-        (Harm::Stuck | Harm::LeftBehind, Some(Setback::Skipped { skipped, total, .. })) => {
-            tr!("It still skips {skipped} of {total} runs.", skipped, total)
+        (Harm::Stuck | Harm::LeftBehind, Some(Setback::Skipped)) => {
+            tr!("It still skips {skipped} of {total} runs.", skipped = costs.skipped, total = costs.operations)
         }
-        (Harm::LeftBehind | Harm::MissedRun | Harm::HalfDone(_), Some(Setback::Blocked(Blockage { wait, .. })))
-            if wait.waited > Span::ZERO =>
-        {
-            tr!("A client still waits {time} for the lock.", time = Rounded(wait.waited).span())
+        (Harm::LeftBehind | Harm::MissedRun | Harm::HalfDone(_), Some(Setback::Blocked)) => {
+            tr!("A client still waits {time} for the lock.", time = run.report.metrics.longest_wait)
         }
         _ => return result,
     };
@@ -182,27 +184,19 @@ fn describe_balance(harm: Harm, run: &TrialRun) -> Option<Text> {
     }
 }
 
-fn describe_relief(before: Setback, run: &TrialRun) -> Text {
-    match (before, run.report.setback(&run.history)) {
-        (_, Some(Setback::Skipped { skipped, total, .. })) => {
-            tr!("The same schedule then skips only {skipped} of {total} runs.", skipped, total)
+fn describe_relief(setback: Setback, run: &TrialRun) -> Text {
+    let costs = run.report.costs(&run.history);
+    match (setback, costs.skipped) {
+        (Setback::Skipped, 0) => tr!("No run is then skipped."),
+        (Setback::Skipped, skipped) => {
+            tr!("The same schedule then skips only {skipped} of {total} runs.", skipped, total = costs.operations)
         }
-        (_, Some(Setback::Blocked(Blockage { wait, .. }))) if wait.waited > Span::ZERO => {
-            tr!("In the same run, the wait then falls to {time}.", time = Rounded(wait.waited).span())
-        }
-        (Setback::Skipped { .. }, _) => tr!("No run is then skipped behind an unused lock."),
-        (Setback::Unstarted { .. }, _) => tr!("Every run then starts."),
-        (Setback::Blocked(_), _) => tr!("The same run then has no long wait."),
-        (Setback::SlowPoll(poll), _) => {
-            let left = LockWait::find_all(&run.history).iter().map(|wait| wait.overslept).max().unwrap_or_default();
-            tr!(
-                "The wait for a free lock then falls from {before} to {after}, at the cost of more frequent attempts.",
-                before = Rounded(poll.overslept).span(),
-                after = Rounded(left).span()
-            )
+        (Setback::Blocked | Setback::SlowPoll, _) => {
+            let time = costs.waits.iter().map(|wait| wait.waited).max().unwrap_or(Span::ZERO);
+            tr!("In the same run, the longest wait then falls to {time}.", time)
         }
         (Setback::Failed, _) => tr!("In the same run, no request then fails."),
-        (Setback::NearMiss { .. }, _) => tr!("The same run then has time to spare."),
+        (Setback::NearMiss, _) => tr!("The lease then no longer comes close to running out."),
     }
 }
 
@@ -215,7 +209,7 @@ fn describe_absence(harm: Harm, run: &TrialRun) -> Text {
         Harm::Damage(_) => tr!("The same run then does no damage."),
         Harm::Stuck => tr!("The same run then leaves nobody stuck."),
         Harm::LeftBehind if run.has_outage() => {
-            tr!("In the same run, the unused lock then stays only until its lease ends.")
+            tr!("In the same run, the unused lock then stays for only {time}.", time = run.outage())
         }
         Harm::LeftBehind => tr!("The same run then leaves no lock behind."),
         Harm::FailedRequest => match run.report.failed_requests.len() as u64 {

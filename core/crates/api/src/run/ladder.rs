@@ -13,7 +13,7 @@ use super::{RunResult, RunStatus};
 impl RunResult {
     /// Returns the symbol for the result.
     pub fn mark(&self) -> ResultMark {
-        self.checked().map_or(ResultMark::Unknown, |run| run.ending().into())
+        self.verdict().map_or(ResultMark::Unknown, ResultMark::from)
     }
 
     /// Returns the name of the run's row in a ladder.
@@ -48,14 +48,7 @@ impl RunResult {
 /// Returns a row for each result.
 pub fn ladder(results: &[RunResult]) -> Ladder {
     let row = |result: &RunResult| match &result.outcome {
-        RunStatus::Checked(run) => {
-            let mut row = LadderRow::new(result.row_name(), &run.history, &run.report);
-            row.mark = result.mark();
-            if run.is_inconclusive() {
-                (row.outcome, row.is_harmed) = (result.headline().0, false);
-            }
-            row
-        }
+        RunStatus::Checked(run) => LadderRow::new(result.row_name(), &run.history, &run.report),
         RunStatus::NotApplicable { reason, .. } => {
             LadderRow::without_run(result.row_name(), tr!("Cannot run: {reason}", reason))
         }
@@ -107,25 +100,16 @@ fn costs(results: &[RunResult]) -> Table {
 }
 
 fn headline(results: &[RunResult]) -> Inline {
-    let count = |mark| results.iter().filter(|result| result.mark() == mark).count() as u64;
-    let total = results.len() as u64;
-    let mut parts = Vec::new();
-    let mut tone = None;
-    for mark in [ResultMark::Failed, ResultMark::Risky, ResultMark::Unknown, ResultMark::Passed] {
-        let n = count(mark);
-        if n == 0 {
-            continue;
-        }
-        tone.get_or_insert(mark.tone());
-        parts.push(match mark {
-            ResultMark::Failed => tr!("{n} fails" | "{n} fail", n),
-            ResultMark::Risky => tr!("{n} fails without damage" | "{n} fail without damage", n),
-            ResultMark::Unknown => tr!("{n} has no verdict" | "{n} have no verdict", n),
-            ResultMark::Passed => tr!("{n} survives" | "{n} survive", n),
-        });
-    }
-    let results = Text::join_clauses(parts);
-    let text =
-        tr!("{total} lock in this scenario: {results}" | "{total} locks in this scenario: {results}", total, results);
-    tone.unwrap_or(TextTone::Plain).text(text)
+    let verdicts = Vec::from_iter(results.iter().filter_map(RunResult::verdict));
+    let Some(&worst) = verdicts.iter().min() else {
+        return TextTone::Warning.text(tr!("No lock can run this scenario"));
+    };
+    let (n, total) = (verdicts.iter().filter(|verdict| **verdict == worst).count() as u64, verdicts.len() as u64);
+    let label = worst.title();
+    TextTone::from(worst).text(tr!(
+        "{label} with {n} of {total} lock" | "{label} with {n} of {total} locks",
+        total,
+        n,
+        label
+    ))
 }

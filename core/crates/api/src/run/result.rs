@@ -1,6 +1,6 @@
 //! The result of a run.
 
-use locklab_checker::{Ending, Harm, Report, RunVerdict, Target};
+use locklab_checker::{Harm, Report, RunVerdict, Target};
 use locklab_explain::{Explanation, explain};
 use locklab_history::{EndReason, EventKind, History};
 use locklab_i18n::{Text, tr};
@@ -21,7 +21,7 @@ pub struct RunResult {
     pub scenario: String,
     /// The scenario's title.
     pub title: Text,
-    /// The scenario's key point. May be empty.
+    /// The scenario's key point, if this is the run that it was written for. Otherwise it is empty.
     pub takeaway: Text,
     /// The lock's canonical name.
     pub lock: String,
@@ -64,7 +64,7 @@ impl RunResult {
 
     /// Returns the verdict, or `None` if the run was not executed.
     pub fn verdict(&self) -> Option<RunVerdict> {
-        self.checked().map(|run| if run.is_inconclusive() { RunVerdict::Unknown } else { run.report.run_verdict })
+        self.checked().map(|run| run.report.run_verdict)
     }
 
     /// Returns whether the run met its expectation, or `None` if no expectation applies.
@@ -81,10 +81,15 @@ impl RunResult {
 
     /// Returns whether the run passes as a test, or `None` if it was skipped. Exit codes and JUnit both follow this.
     ///
-    /// A run with an expectation passes if it meets that expectation. For any other, see [`CheckedRun::passes`].
+    /// A run with an expectation passes if it meets that expectation. For any other, see [`Report::passes`].
     pub fn passed(&self) -> Option<bool> {
         let Some(run) = self.checked() else { return self.as_expected() };
-        Some(self.as_expected().unwrap_or(run.passes()))
+        Some(self.as_expected().unwrap_or(run.report.passes()))
+    }
+
+    /// Returns whether the run gives no answer: it was not judged, and no expectation decides. Its exit code is 3.
+    pub fn has_no_answer(&self) -> bool {
+        self.verdict() == Some(RunVerdict::NotJudged) && self.as_expected().is_none()
     }
 
     /// Returns the note about the settings that had no effect, for a report that does not show the run's coverage.
@@ -187,19 +192,9 @@ impl CheckedRun {
         }
     }
 
-    /// Returns how the run ended.
-    pub fn ending(&self) -> Ending {
-        if self.is_inconclusive() { Ending::Unknown } else { self.report.ending() }
-    }
-
     /// Returns whether this is a live run whose result Locklab itself may have caused. It neither passes nor fails.
     pub fn is_inconclusive(&self) -> bool {
         self.history.header.inconclusive().is_some()
-    }
-
-    /// Returns whether the result [passes](Report::passes), whatever the scenario expects.
-    pub fn passes(&self) -> bool {
-        self.report.passes() && !self.is_inconclusive()
     }
 
     /// Explains the guard that the lock implied, if there is one.

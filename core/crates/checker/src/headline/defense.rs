@@ -1,23 +1,18 @@
 //! What kept a run from going wrong.
 
 use locklab_history::wire::ClientId;
-use locklab_history::{
-    Access, CellId, ClientEvent, Effect, Event, EventKind, Header, History, LockEvent, LockFailure, Outcome,
-};
+use locklab_history::{Access, CellId, ClientEvent, Effect, EventKind, Header, History, Outcome};
 use locklab_i18n::{Text, tr};
 
-use crate::setback_tracker::Tracker;
-use crate::{Blockage, Completion, Report, RunState, effect_name, refusal};
+use crate::{Completion, Costs, Report, RunState, effect_name, refusal};
 
 /// Describes the first request that was turned away in a run without violations.
-pub(super) fn describe(report: &Report, history: &History, run: &Tracker) -> Option<Text> {
-    if let Some(Blockage { lease, wait }) = run.minimum_hold() {
-        let [holder, name] = [lease.holder, wait.client].map(|client| history.header.client_name(client));
-        return Some(tr!("{holder} kept the lock after its work, so {name} did not repeat that work", holder, name));
-    }
-    let mut events =
-        history.events.iter().enumerate().filter(|(position, _)| !is_retried_acquire(&history.events[*position..]));
-    events.find_map(|(_, event)| describe_event(&event.kind, &history.header)).or_else(|| {
+pub(super) fn describe(report: &Report, history: &History, costs: &Costs) -> Option<Text> {
+    let turned_away = history.events.iter().find_map(|event| describe_event(&event.kind, &history.header));
+    let kept_out = costs.kept_from_repeating.map(|client| {
+        tr!("{name} did not get the lock, and so did not repeat the work", name = history.header.client_name(client))
+    });
+    turned_away.or(kept_out).or_else(|| {
         let rejection = rejection(report, history)?;
         let are_all_done = report.accounting.operations.iter().all(|it| it.completion == Completion::Complete);
         Some(if are_all_done {
@@ -28,37 +23,16 @@ pub(super) fn describe(report: &Report, history: &History, run: &Tracker) -> Opt
     })
 }
 
-/// Returns whether `events` begin with a failed acquire, whose client gets that lock before its next run.
-fn is_retried_acquire(events: &[Event]) -> bool {
-    let EventKind::Client { client, event: ClientEvent::Lock { lock, event: LockEvent::AcquireFailed { .. } } } =
-        events[0].kind
-    else {
-        return false;
-    };
-    let mut is_requeued = false;
-    for event in events {
-        let EventKind::Client { client: actor, event } = &event.kind else { continue };
-        match event {
-            _ if *actor != client => {}
-            ClientEvent::Lock { lock: other, event: LockEvent::Acquired { .. } } if *other == lock => return true,
-            ClientEvent::Requeued { .. } => is_requeued = true,
-            ClientEvent::Started { .. } if is_requeued => is_requeued = false,
-            ClientEvent::Started { .. } => return false,
-            _ => {}
-        }
-    }
-    false
-}
-
 /// Says what kept the data intact although the lock failed.
-pub(super) fn rescue(report: &Report, history: &History) -> Option<Text> {
-    rejection(report, history).or_else(|| report.conditional_updates())
+pub(super) fn rescue(report: &Report, history: &History) -> Text {
+    let by_design = report.is_guarded().then(|| rejection(report, history).or_else(|| report.conditional_updates()));
+    by_design.flatten().unwrap_or_else(|| tr!("the data stayed intact in this run"))
 }
 
 /// Describes the writes that a guard rejected. One is *late* if its client no longer had a lease.
-pub(super) fn rejection(report: &Report, history: &History) -> Option<Text> {
+fn rejection(report: &Report, history: &History) -> Option<Text> {
     if let n @ 2.. = report.metrics.rejected_writes {
-        return Some(tr!("{n} conflicting writes were rejected", n));
+        return Some(tr!("the store rejected {n} conflicting writes", n));
     }
     let mut state = RunState::new(&history.header);
     for event in &history.events {
@@ -72,8 +46,8 @@ pub(super) fn rejection(report: &Report, history: &History) -> Option<Text> {
                     .hold(effect.client, effect.hold)
                     .is_some_and(|(lock, _)| state.valid_lease(effect.client, lock).is_none());
             return Some(match is_late {
-                true => tr!("{name}'s late write was rejected", name),
-                false => tr!("{name}'s conflicting write was rejected", name),
+                true => tr!("the store rejected {name}'s late write", name),
+                false => tr!("the store rejected {name}'s conflicting write", name),
             });
         }
     }
@@ -91,9 +65,6 @@ fn describe_event(event: &EventKind, header: &Header) -> Option<Text> {
         ClientEvent::Refused { cell } => turned_away(client, *cell, header),
         ClientEvent::CacheHit => tr!("{name} found the entry in the cache", name),
         ClientEvent::AlreadyDone { .. } => tr!("{name} found the job already done", name),
-        ClientEvent::Lock { event: LockEvent::AcquireFailed { reason: LockFailure::Held }, .. } => {
-            tr!("{name} found the lock taken, and skipped its work", name)
-        }
         _ => return None,
     })
 }

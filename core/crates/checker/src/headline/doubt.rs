@@ -1,64 +1,16 @@
-//! Why a run may show less than it seems to.
+//! Why a run shows less than it seems to.
 
-use locklab_history::History;
-use locklab_history::time::Rounded;
 use locklab_i18n::{Text, tr};
 
-use super::Finding;
-use crate::setback_tracker::Tracker;
-use crate::{Completion, Ending, Property, Report, Situation, Verdict, WaitOutcome};
+use crate::{Completion, Property, Report, Situation, Verdict};
 
-/// Returns the strongest reason to doubt the result. Nothing casts doubt on damage.
-pub(super) fn describe(report: &Report, history: &History, run: &Tracker) -> Option<Finding> {
-    let label = report.run_verdict.title();
-    match report.ending() {
-        Ending::DataCorrupted | Ending::HalfDone | Ending::Guarded | Ending::Uncontended | Ending::Clean => None,
-        Ending::RunsMissed
-        | Ending::LockLeftBehind
-        | Ending::RequestFailed
-        | Ending::Blocked
-        | Ending::LockViolated
-        | Ending::WorkWasted
-        | Ending::NotJudged => pending_effect(report),
-        Ending::Unknown => Some(Finding { label, clause: why_undecided(report) }),
-        Ending::NotTested => Some(Finding { label, clause: why_untested(report) }),
-        Ending::IntactByLuck | Ending::GuardedInDoubt | Ending::InDoubt(_) => {
-            ineffective_faults(report).or_else(|| pending_effect(report)).or_else(|| open_wait(report, history, run))
-        }
-    }
-}
-
-fn ineffective_faults(report: &Report) -> Option<Finding> {
-    let faults = Text::list(report.ineffective_faults.iter().map(|fault| fault.fault.to_string()));
-    let n = report.ineffective_faults.len() as u64;
-    (n > 0).then(|| Finding {
-        label: tr!("Not fully tested"),
-        clause: tr!("fault {faults} had no effect" | "faults {faults} had no effect", n, faults),
-    })
-}
-
-fn pending_effect(report: &Report) -> Option<Finding> {
-    report.pending_effect.then(|| unfinished(tr!("the run ended while an update or a call could still take effect")))
-}
-
-/// Describes a wait that did not end, unless an unused lease explains it.
-fn open_wait(report: &Report, history: &History, run: &Tracker) -> Option<Finding> {
-    if !report.still_waiting || run.worst_blockage().is_some_and(|it| it.wait.outcome == WaitOutcome::Open) {
-        return None;
-    }
-    let open = run.waits().iter().filter(|wait| wait.outcome == WaitOutcome::Open);
-    Some(unfinished(match open.max_by_key(|wait| wait.waited) {
-        Some(wait) => tr!(
-            "{name} was still waiting for the lock after {time}, when the run ended",
-            name = history.header.client_name(wait.client),
-            time = Rounded(wait.waited).span()
-        ),
-        None => tr!("a client was still waiting for an answer when the run ended"),
-    }))
-}
-
-fn unfinished(clause: Text) -> Finding {
-    Finding { label: tr!("Unfinished"), clause }
+/// Returns each reason for which a run without a failure is not judged, apart from an outdated read.
+pub(super) fn describe(report: &Report) -> Vec<Text> {
+    let undecided = (report.is_undecided() && report.hung_holder.is_none()).then(|| why_undecided(report));
+    let untested = report.is_untested().then(|| why_untested(report));
+    let faults = report.ineffective_faults.iter().map(|fault| fault.reason.clone());
+    let pending = report.pending_effect.then(|| tr!("the run ended while an update or a call could still take effect"));
+    undecided.into_iter().chain(untested).chain(faults).chain(pending).collect()
 }
 
 fn why_untested(report: &Report) -> Text {

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use locklab_history::time::{Rounded, Time};
+use locklab_history::time::Time;
 use locklab_history::wire::ClientId;
 use locklab_history::{EndReason, EventKind, Header, History, OperationId};
 use locklab_i18n::{Text, tr};
 
-use super::unused_lease::describe_holder;
+use super::wait::describe_holder;
 use crate::accounting::{first_of_several, job_name};
-use crate::{Manner, Property, Report, RunState, UnusedLease, Violation, effect_name, work_wording};
+use crate::{Manner, Property, Report, RunState, Violation, effect_name, work_wording};
 
 impl Report {
     /// Says how `property` was violated, as a clause such as "B's deposit was lost". Returns `None` if it was not.
@@ -39,6 +39,7 @@ impl Report {
             Property::NoWastedWork => self.waste(header),
             Property::NoOverlap => work_wording::describe_work_overlaps(header, violations),
             Property::NoOutdatedRead => self.outdated_read(header)?.clause(),
+            Property::NoDeadlock if first.grant.is_some() => self.describe_leftover(first, header),
             Property::NoDeadlock => deadlock(first, &names, history),
             Property::MutualExclusion => {
                 match first.lock.and_then(|lock| header.locks.get(usize::from(lock.0))?.permits) {
@@ -58,7 +59,11 @@ impl Report {
                 tr!("{name} was kept out by its own lock", name)
             }
             Property::NoLeak => tr!("{name} left its lock behind", name),
-            Property::Progress => tr!("nobody was using the lock, but {names} could not get it", names),
+            Property::Progress => tr!(
+                "nobody was using the lock, but {names} did not get it within {time}",
+                names,
+                time = header.liveness_timeout
+            ),
             Property::Available if names.is_empty() => tr!("an attempt to get the lock failed during the outage"),
             Property::Available => tr!("{names} could not get the lock during the outage", names),
             Property::Fairness => tr!("{name} got the lock before {other}, which had waited longer", name, other),
@@ -66,14 +71,14 @@ impl Report {
     }
 
     /// Says "never" only if the history has come to its natural end.
-    pub(super) fn missed_runs(&self, history: &History) -> Text {
+    fn missed_runs(&self, history: &History) -> Text {
         let (n, total) = (self.metrics.missed_runs, self.accounting.job_runs());
         let only_job = self.accounting.operations.iter().find_map(|operation| match operation.id {
             OperationId::Job { cell, .. } if total == 1 => Some(job_name(&history.header, cell)),
             _ => None,
         });
         let cutoff = history.events.last().filter(|last| last.kind != EventKind::End(EndReason::Idle));
-        match (only_job, cutoff.map(|last| Rounded(last.at.since(Time::START)).span())) {
+        match (only_job, cutoff.map(|last| last.at.since(Time::START))) {
             (Some(job), None) => tr!("{job} was never done", job),
             (Some(job), Some(time)) => tr!("{job} was still not done after {time}", job, time),
             (None, None) => tr!("{n} of {total} runs was never done" | "{n} of {total} runs were never done", n, total),
@@ -89,15 +94,14 @@ impl Report {
 
     /// Says how a lease was abandoned, and why it stays.
     fn describe_leftover(&self, violation: &Violation, header: &Header) -> Text {
-        let is_meant =
-            |lease: &&UnusedLease| (Some(lease.lock), Some(lease.grant)) == (violation.lock, violation.grant);
         let cost = match violation.manner {
             Some(Manner::SkippedRuns(n)) => tr!("the lock blocked {n} runs in a row", n = u32::from(n)),
             Some(Manner::RenewedAfterWork) => tr!("the lock keeps being renewed"),
             Some(Manner::Pooled) => tr!("the lock stayed on a pooled session"),
             _ => tr!("the lock never expires"),
         };
-        match self.unused_leases.iter().rfind(is_meant) {
+        let mut leases = self.abandoned_leases.iter();
+        match leases.rfind(|lease| (Some(lease.lock), Some(lease.grant)) == (violation.lock, violation.grant)) {
             Some(lease) => tr!("{cause}, and {cost}", cause = describe_holder(lease, header), cost),
             None => cost,
         }
@@ -143,12 +147,10 @@ fn failed_request(violation: &Violation, header: &Header) -> Option<Text> {
     })
 }
 
-/// A deadlock that names a grant is an abandoned lease. Otherwise clients hang, or wait in a cycle.
+/// Describes clients that hang, or wait in a cycle.
 fn deadlock(violation: &Violation, names: &[&str], history: &History) -> Text {
     let is_endless = violation.duration().is_none();
     match names {
-        [name] if violation.grant.is_some() && is_endless => tr!("{name}'s lock will never be released", name),
-        [name] if violation.grant.is_some() => tr!("{name}'s lock would never have been released by itself", name),
         [name] if is_endless && ends_paused(violation.clients[0], history) => {
             tr!("{name} hung while holding the lock", name)
         }

@@ -12,7 +12,7 @@ use locklab_history::{
 use crate::evidence::ViolationLog;
 use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
-use crate::unused_lease::{Clearances, is_same_run};
+use crate::unused_lease::Clearances;
 use crate::{Absence, Manner, Property, Violation};
 
 /// A lock is left behind once it has made this many scheduled runs of one client in a row be skipped.
@@ -249,4 +249,16 @@ impl PropertyMonitor for LeftBehindMonitor {
 
     /// No search checks a [property of the workload](Property::is_about_workload).
     fn hash_state<H: Hasher>(&self, _: &RunState, _: &mut H) {}
+}
+
+/// Returns whether `rival` asks for the scheduled run for which `holder` got its lease. A lock that is kept after the
+/// work, a *minimum hold*, is meant to turn that rival away.
+fn is_same_run(
+    period_of: impl Fn(ClientId) -> Option<Span>,
+    (holder, granted_at): (ClientId, Time),
+    (rival, asked_at): (ClientId, Time),
+) -> bool {
+    holder != rival
+        && period_of(holder) == period_of(rival)
+        && period_of(rival).is_some_and(|period| asked_at.since(granted_at) < period)
 }

@@ -8,21 +8,15 @@
 //! | `no-lock-left-behind` | is abandoned, and stays for good or costs two scheduled runs |
 //! | `no-leak` | the lock's own commands left behind a holder that neither died nor hangs |
 //! | `orphan_intervals` | is abandoned |
-//! | [`Blockage`] | is unused for any reason, and keeps a client out |
 //!
-//! The last two ignore a [`release`] that is on time. The last also ignores one that is a little late, and a holder
-//! that is soon back.
-
-mod blockage;
-pub use blockage::Blockage;
-pub(crate) use blockage::is_same_run;
+//! The last ignores a [`release`] that is on time.
 
 mod clearance;
 pub(crate) use clearance::Clearances;
 
 mod periods;
-pub use periods::UnusedLease;
-pub(crate) use periods::{UnusedLeases, abandoned_intervals};
+pub use periods::AbandonedLease;
+pub(crate) use periods::{AbandonedLeases, abandoned_intervals};
 
 mod release;
 
@@ -30,7 +24,7 @@ use locklab_history::ActiveLease;
 use locklab_history::time::Span;
 use serde::{Deserialize, Serialize};
 
-use crate::{Property, Report, RunState, Violation};
+use crate::RunState;
 
 /// A holder or a release that is no later than this was only a little slow, as any is at times.
 const BRIEF_ABSENCE: Span = Span::from_secs(1);
@@ -82,15 +76,5 @@ impl RunState {
     /// Returns whether the holder has finished with `lease`, has given up or has died.
     pub fn is_abandoned(&self, lease: &ActiveLease) -> bool {
         self.absence(lease).is_some_and(|absence| absence != Absence::Hangs)
-    }
-}
-
-impl Report {
-    /// Returns the worst violation that consists in `lease` having been abandoned.
-    pub fn violation_by(&self, lease: &UnusedLease) -> Option<&Violation> {
-        let properties = [Property::NoDeadlock, Property::NoLockLeftBehind, Property::NoLeak];
-        let mut violations = properties.into_iter().flat_map(|property| self.verdict(property).violations());
-        violations
-            .find(|it| (it.lock, it.grant) == (Some(lease.lock), Some(lease.grant)) && lease.absence != Absence::Hangs)
     }
 }

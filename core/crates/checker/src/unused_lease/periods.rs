@@ -1,11 +1,11 @@
-//! Records for how long each lease was unused.
+//! Records for how long each lease was abandoned.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{
-    ActiveFault, ActiveLease, ClientEvent, DeadEntry, EventKind, GrantEvent, GrantId, LeaveReason, LockEvent, Mode,
+    ActiveFault, ActiveLease, ClientEvent, DeadEntry, EventKind, GrantEvent, GrantId, LeaveReason, LockEvent,
 };
 use serde::{Deserialize, Serialize};
 
@@ -14,9 +14,9 @@ use super::{Absence, BRIEF_ABSENCE};
 use crate::RunState;
 use crate::metric::{Interval, push_interval};
 
-/// A period in which a lease was valid, but unused for one reason.
+/// A period in which a lease was valid, but abandoned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct UnusedLease {
+pub struct AbandonedLease {
     /// The lock.
     pub lock: LockId,
     /// The grant that created the lease.
@@ -25,7 +25,7 @@ pub struct UnusedLease {
     pub granted_at: Time,
     /// The holder.
     pub holder: ClientId,
-    /// What had become of the holder.
+    /// What had become of the holder, which is never that it only hangs.
     pub absence: Absence,
     /// How the holder had left the critical section, unless its acquire had failed.
     pub exit: Option<LeaveReason>,
@@ -38,39 +38,34 @@ pub struct UnusedLease {
     pub until: Time,
     /// Whether the holder came back, to use the lease or to release it.
     pub is_ended_by_holder: bool,
-    /// Whether another reader was using the lock at the end of the period, so that it was taken in any case.
-    pub is_shared_with_user: bool,
-    /// Whether the holder hangs in an *inner unlock*: that of another lock, or of a reentrant acquisition.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_in_inner_unlock: bool,
-    /// The lock whose release would end the period: that of the inner unlock, or else the one that was asked for.
+    /// The lock that was asked for, whose release would end the period.
     pub awaited_release: LockId,
     /// For how long that release stood still, if the period ended while it was under way.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lateness: Option<Span>,
 }
 
-impl UnusedLease {
+impl AbandonedLease {
     /// Returns the length of the period, unless it has no end.
     pub fn length(&self) -> Option<Span> {
         (self.until != Time::NEVER).then(|| self.until.since(self.from))
     }
 
     /// Returns whether the holder was soon back, or its release was about on time.
-    pub(super) fn is_brief(&self) -> bool {
+    pub(crate) fn is_brief(&self) -> bool {
         let absence = self.length().filter(|_| self.is_ended_by_holder);
         absence.into_iter().chain(self.lateness).any(|delay| delay <= BRIEF_ABSENCE)
     }
 }
 
-/// Collects the [`UnusedLease`]s of a run.
+/// Collects the [`AbandonedLease`]s of a run.
 ///
 /// Every lease is unused while its release travels to the server. That does not count, unless the release is late.
 /// Nor does a brief absence in which no fault occurs: that is the time that a real process takes between two steps.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct UnusedLeases {
-    open: BTreeMap<(LockId, GrantId), UnusedLease>,
-    closed: Vec<UnusedLease>,
+pub(crate) struct AbandonedLeases {
+    open: BTreeMap<(LockId, GrantId), AbandonedLease>,
+    closed: Vec<AbandonedLease>,
     releases: Releases,
     /// The time of each fault and each failed request, in order.
     disturbances: Vec<Time>,
@@ -79,7 +74,7 @@ pub(crate) struct UnusedLeases {
     granted_after_crash: BTreeSet<(LockId, GrantId)>,
 }
 
-impl UnusedLeases {
+impl AbandonedLeases {
     /// Advances time from `state.now` to `until`.
     pub fn elapse(&mut self, state: &RunState, until: Time) {
         self.releases.elapse(state, until);
@@ -90,9 +85,6 @@ impl UnusedLeases {
 
     pub fn step(&mut self, before: &RunState, event: &EventKind) {
         self.releases.step(before, event);
-        if let EventKind::Grant { event: GrantEvent::Granted { holder, .. }, .. } = *event {
-            self.forget_pauses_while_blocked(before, holder);
-        }
         match *event {
             EventKind::Fault(_) | EventKind::RequestFailed { .. } => self.disturbances.push(before.now),
             EventKind::Client { client, event: ClientEvent::Left { lock, reason, .. } } => {
@@ -101,13 +93,6 @@ impl UnusedLeases {
             EventKind::Client { client, event: ClientEvent::Lock { lock, event: LockEvent::AcquireFailed { .. } } } => {
                 self.exits.remove(&(client, lock));
             }
-            // Each inner unlock is on time or late by itself.
-            EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::Releasing, .. } } => {
-                let is_ended = |period: &UnusedLease| period.holder == client && period.is_in_inner_unlock;
-                let ended = self.open.values().filter(|period| is_ended(period));
-                self.closed.extend(ended.map(|period| UnusedLease { is_ended_by_holder: true, ..*period }));
-                self.open.retain(|_, period| !is_ended(period));
-            }
             EventKind::Grant { lock, event: GrantEvent::Granted { grant, holder, dead_entry, .. } }
                 if dead_entry == Some(DeadEntry::Crashed) || before.faults.contains(ActiveFault::Crashed(holder)) =>
             {
@@ -115,36 +100,25 @@ impl UnusedLeases {
             }
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, by, .. } } => {
                 let Some(period) = self.open.remove(&(lock, grant)) else { return };
-                self.closed.push(UnusedLease { is_ended_by_holder: by == Some(period.holder), ..period });
+                self.closed.push(AbandonedLease { is_ended_by_holder: by == Some(period.holder), ..period });
             }
             _ => {}
         }
     }
 
     /// Returns the periods in the order of their starts. A lease that is still unused counts until it expires.
-    pub fn finish(mut self, state: &RunState) -> Vec<UnusedLease> {
+    pub fn finish(mut self, state: &RunState) -> Vec<AbandonedLease> {
         for lease in state.leases.iter().filter(|lease| lease.is_valid(state.now)) {
             self.extend(state, lease, if state.is_cut_off() { Time::NEVER } else { lease.expiry() });
         }
         let periods = self.closed.iter().chain(self.open.values());
-        let periods = periods.map(|period| UnusedLease { lateness: self.releases.lateness(period), ..*period });
+        let periods = periods.map(|period| AbandonedLease { lateness: self.releases.lateness(period), ..*period });
         let mut periods = Vec::from_iter(periods.filter(|period| !self.is_routine(period)));
         periods.sort_by_key(|period| period.from);
         periods
     }
 
-    /// An acquire that gets a further row has been blocked until now, so a pause has not held up its first rows.
-    fn forget_pauses_while_blocked(&mut self, state: &RunState, holder: ClientId) {
-        for lease in
-            state.leases.held_by(holder).filter(|it| it.holder_crashed_at.is_none() && state.is_reply_pending(it))
-        {
-            let key = (lease.lock, lease.grant);
-            self.open.remove(&key);
-            self.closed.retain(|period| (period.lock, period.grant) != key);
-        }
-    }
-
-    fn is_routine(&self, period: &UnusedLease) -> bool {
+    fn is_routine(&self, period: &AbandonedLease) -> bool {
         let next_disturbance = self.disturbances.get(self.disturbances.partition_point(|at| *at < period.from));
         let is_disturbed = next_disturbance.is_some_and(|at| *at <= period.until);
         period.lateness == Some(Span::ZERO) || (period.is_brief() && !is_disturbed)
@@ -154,22 +128,17 @@ impl UnusedLeases {
     fn extend(&mut self, state: &RunState, lease: &ActiveLease, until: Time) {
         let ActiveLease { lock, requested, grant, holder, .. } = *lease;
         let absence = state.absence(lease);
-        let unlocking = state.client(holder).and_then(|it| it.unlocking);
-        let inner_unlock = unlocking.filter(|_| absence == Some(Absence::Hangs) && !state.is_paused(holder));
-        let is_shared_with_user =
-            lease.mode == Mode::Shared && state.leases.of(lock).iter().any(|other| state.absence(other).is_none());
         if let Some(period) = self.open.get_mut(&(lock, grant)) {
             // What becomes of a holder that has abandoned its lease already is not why the lease is unused.
-            let is_same = (absence, inner_unlock.is_some()) == (Some(period.absence), period.is_in_inner_unlock);
-            if is_same || (absence.is_some() && period.absence != Absence::Hangs) {
-                (period.until, period.is_shared_with_user) = (until, is_shared_with_user);
+            if absence.is_some() {
+                period.until = until;
                 return;
             }
-            period.is_ended_by_holder = absence != Some(Absence::Died);
+            period.is_ended_by_holder = true;
             self.closed.extend(self.open.remove(&(lock, grant)));
         }
-        let Some(absence) = absence else { return };
-        let period = UnusedLease {
+        let Some(absence) = absence.filter(|absence| *absence != Absence::Hangs) else { return };
+        let period = AbandonedLease {
             lock,
             grant,
             granted_at: lease.since,
@@ -181,9 +150,7 @@ impl UnusedLeases {
             from: state.now,
             until,
             is_ended_by_holder: false,
-            is_shared_with_user,
-            is_in_inner_unlock: inner_unlock.is_some(),
-            awaited_release: inner_unlock.unwrap_or(requested),
+            awaited_release: requested,
             lateness: None,
         };
         self.open.insert((lock, grant), period);
@@ -191,9 +158,9 @@ impl UnusedLeases {
 }
 
 /// Returns the union of the periods in which a lease was abandoned. `periods` must be ordered by their starts.
-pub(crate) fn abandoned_intervals(periods: &[UnusedLease]) -> Vec<Interval> {
+pub(crate) fn abandoned_intervals(periods: &[AbandonedLease]) -> Vec<Interval> {
     let mut union = Vec::new();
-    for period in periods.iter().filter(|period| period.absence != Absence::Hangs) {
+    for period in periods {
         push_interval(&mut union, period.from, period.until);
     }
     union

@@ -16,7 +16,7 @@ use locklab_history::{
     ActiveFault, ClientEvent, EndReason, EventKind, FaultEvent, LockEvent, Machine, MessageFault, Phase,
 };
 
-use super::UnusedLease;
+use super::AbandonedLease;
 use crate::RunState;
 use crate::transit::{Leg, Message, Route};
 
@@ -94,12 +94,10 @@ impl Releases {
 
     /// Returns how late the holder's release was when it caught up with the end of `period`. Returns `None` if it never
     /// did: there was no release, it was lost, or the lease has outlived it.
-    pub fn lateness(&self, period: &UnusedLease) -> Option<Span> {
+    pub fn lateness(&self, period: &AbandonedLease) -> Option<Span> {
         let until = self.cut_off_at.map_or(period.until, |end| period.until.min(end));
         let releases = self.all.get(&(period.holder, period.awaited_release))?;
-        // At the end of an inner unlock, the next one may begin.
-        let begun_by = if period.is_in_inner_unlock { period.from } else { until };
-        let latest = releases[..releases.partition_point(|release| release.since <= begun_by)].last()?;
+        let latest = releases[..releases.partition_point(|release| release.since <= until)].last()?;
         let is_for_this_lease = latest.since >= period.granted_at;
         let caught_up_at = latest.trips.iter().map(|trip| trip.arrived_at).find(|arrival| *arrival >= until)?;
         is_for_this_lease.then(|| latest.standstill(period.from, caught_up_at))

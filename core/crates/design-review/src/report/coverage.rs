@@ -1,6 +1,5 @@
 //! Says what the tests of a design covered.
 
-use locklab_edits::wording::capitalized;
 use locklab_history::ClientStep;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{ResourceStore, Topology};
@@ -38,7 +37,7 @@ pub(super) fn scope(review: &Review) -> Vec<Text> {
             cases = join_with_or(left_out)
         ),
     }];
-    sentences.extend(key_scopes(design).iter().map(|clause| tr!("{result}.", result = capitalized(clause))));
+    sentences.extend(key_scopes(design).iter().map(|clause| tr!("{result}.", result = clause.capitalized())));
     let keeps_key = design.takes_lock() && !design.scenario.has_step(ClientStep::unlock(0));
     let latest = fixed.runnable().and_then(|test_bed| test_bed.next_run()).filter(|_| keeps_key);
     sentences.extend(latest.map(|latest| tr!("All requests for one run start within {latest}.", latest)));

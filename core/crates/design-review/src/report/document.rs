@@ -3,7 +3,6 @@
 //! None of that is ever shortened. A full document (`-v`, Markdown or HTML) adds the assumptions and the
 //! evidence, which HTML collapses.
 
-use locklab_edits::wording::capitalized;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 use locklab_view::document::{Document, Table};
@@ -68,7 +67,7 @@ impl DesignReport {
 
     /// Iterates over the assumptions, as sentences.
     pub(super) fn assumptions(&self) -> impl Iterator<Item = Text> {
-        self.relies_on.iter().map(|clause| tr!("{result}.", result = capitalized(clause)))
+        self.relies_on.iter().map(|clause| tr!("{result}.", result = clause.capitalized()))
     }
 
     pub(super) fn draw_run_after_fix(&self, doc: &mut Document) {

@@ -1,7 +1,7 @@
 //! The optional part of the advice: one line for each harm that remains after the fix, with its remedy.
 
 use locklab_edits::fix::{Goal, OnlyOwnRun, Problem, Reach, TrialRun, find};
-use locklab_edits::wording::{capitalized, instructions, join_with_and};
+use locklab_edits::wording::{instructions, join_with_and};
 use locklab_edits::{Design, Edit, Options};
 use locklab_i18n::{Text, tr};
 use serde::Serialize;
@@ -80,11 +80,11 @@ impl Hardening {
     /// A needless wait or skip in the user's own run is no harm, but may be what the user has come for.
     fn of_setback(design: &Design) -> Option<Hardening> {
         let TrialRun { history, report, .. } = TrialRun::new(design, &design.scenario)?;
-        let goal = Goal::of(&history, &report).filter(|goal| matches!(goal, Goal::Relieve(_)))?;
+        let goal @ Goal::Relieve(setback) = Goal::of(&history, &report)? else { return None };
         let fix =
             find(Problem { least_reach: Reach::Whole, ..Problem::new(design, &goal) }, &mut OnlyOwnRun).fix.ok()?;
-        let risk = tr!("In your scenario, {result}.", result = report.headline(&history).event?);
-        let remedy = tr!("{result}.", result = capitalized(&instructions(design, &fix.design)));
+        let risk = tr!("In your scenario, {result}.", result = setback.describe(&history, &report)?);
+        let remedy = tr!("{result}.", result = instructions(design, &fix.design).capitalized());
         Some(Hardening { remedy, ..Hardening::new(risk, design, Some(&fix.design)) })
     }
 

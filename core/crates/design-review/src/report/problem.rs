@@ -1,7 +1,7 @@
 //! The opening of a report: the verdict, why the design works, and how it fails.
 
 use locklab_checker::Harm;
-use locklab_edits::wording::{capitalized, design_name};
+use locklab_edits::wording::design_name;
 use locklab_i18n::{Text, tr};
 use locklab_view::document::Document;
 use serde::Serialize;
@@ -112,7 +112,7 @@ fn other_causes(risk: &Risk, example: &Contrast, review: &Review) -> Option<Text
         return (example.condition != Condition::NoFault).then(|| tr!("This can also happen without any fault."));
     }
     conditions.retain(|condition| condition.mode().is_some_and(|mode| !example.shows(mode)));
-    let faults = capitalized(&fault_names(&conditions, &review.current().design));
+    let faults = fault_names(&conditions, &review.current().design).capitalized();
     (!conditions.is_empty()).then(|| tr!("{faults} can do the same.", faults))
 }
 

@@ -3,7 +3,7 @@
 use locklab_checker::{Harm, Property, Target};
 use locklab_compare::FailureMode;
 use locklab_edits::Design;
-use locklab_edits::wording::{capitalized, join_with_and};
+use locklab_edits::wording::join_with_and;
 use locklab_history::{MessageFault, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{FaultKind, ResourceSettings, Scenario};
@@ -30,7 +30,7 @@ impl Risk {
             {
                 tr!("With a second client, {clause}.", clause)
             }
-            None => tr!("{result}.", result = capitalized(&clause)),
+            None => tr!("{result}.", result = clause.capitalized()),
             Some(premise) => tr!("If {premise}, {clause}.", premise = premise_clause(premise), clause),
         }
     }

@@ -64,7 +64,7 @@ impl DesignReport {
     fn result_slide(&self) -> Option<DesignSlide> {
         let after = self.diagnosis.example.as_ref()?.after.as_ref()?;
         Some(DesignSlide::new(tr!("The same test after the change"), |doc| {
-            doc.heading(after.report.headline(&after.history).verdict);
+            doc.heading(after.report.run_verdict.title());
             doc.paragraph(after.totals().unwrap_or_default());
             self.draw_run_after_fix(doc);
         }))

@@ -1,14 +1,13 @@
 //! What a fix must achieve, judged by comparing the edited run with the file's.
 
 use std::collections::BTreeSet;
-use std::mem::discriminant;
 
-use locklab_checker::{Harm, Report, Setback};
+use locklab_checker::{Harm, Report};
 use locklab_history::History;
 use locklab_history::time::Span;
 use locklab_scenario::EditKind;
 
-use super::{Reach, TrialRun};
+use super::{Reach, Setback, TrialRun};
 use crate::Edit;
 use crate::lease::SHORT_LEASE;
 
@@ -25,7 +24,7 @@ impl Goal {
     /// Returns the goal for a checked run, unless nothing went wrong in it.
     pub fn of(history: &History, report: &Report) -> Option<Goal> {
         let harms = curable_harms(history, report);
-        if harms.is_empty() { report.setback(history).map(Goal::Relieve) } else { Some(Goal::Remove(harms)) }
+        if harms.is_empty() { Setback::of(history, report).map(Goal::Relieve) } else { Some(Goal::Remove(harms)) }
     }
 
     /// Returns the harm that a fix of this reach is about.
@@ -44,9 +43,7 @@ impl Goal {
     pub(super) fn is_open_in(&self, run: &TrialRun) -> bool {
         match self {
             Goal::Remove(harms) => !harms.is_disjoint(&run.harms()),
-            Goal::Relieve(setback) => {
-                run.report.setback(&run.history).is_some_and(|it| discriminant(&it) == discriminant(setback))
-            }
+            Goal::Relieve(setback) => run.size_of(*setback) > 0,
         }
     }
 
@@ -54,7 +51,7 @@ impl Goal {
     /// setting, but not another design.
     pub(super) fn is_worth(&self, edit: &Edit) -> bool {
         match (self, edit) {
-            (Goal::Relieve(Setback::SlowPoll(_)), _) => matches!(edit, Edit::ShortSleep(_)),
+            (Goal::Relieve(Setback::SlowPoll), _) => matches!(edit, Edit::ShortSleep(_)),
             (Goal::Relieve(_), _) => edit.kind().is_in(&[EditKind::Lease, EditKind::Rejection]),
             (Goal::Remove(harms), Edit::ShortSleep(_)) => harms.contains(&Harm::FailedRequest),
             // It shortens the lease too, but only a repeat is a reason to keep the key.
@@ -92,8 +89,7 @@ impl Goal {
             }
             Goal::Relieve(setback) => {
                 after.report.violated().any(|property| !before.report.verdict(property).is_violated())
-                    || (*setback == Setback::Failed && !after.report.failed_requests.is_empty())
-                    || after.report.setback(&after.history).is_some_and(|left| !is_much_smaller(left, *setback))
+                    || !is_relieved(*setback, before, after)
             }
         };
         remains || prolongs_outage(before, after)
@@ -113,17 +109,13 @@ fn prolongs_outage(before: &TrialRun, after: &TrialRun) -> bool {
     before.has_outage() && after.outage() > before.lease.unwrap_or(before.outage())
 }
 
-/// Returns whether at most half of the setback is left.
-fn is_much_smaller(after: Setback, before: Setback) -> bool {
-    match (after, before) {
-        (Setback::Skipped { skipped: left, .. }, Setback::Skipped { skipped, .. }) => left + left <= skipped,
-        (Setback::Blocked(left), Setback::Blocked(blockage)) => {
-            blockage.lost_time() > Span::ZERO && left.lost_time() + left.lost_time() <= blockage.lost_time()
-        }
-        (Setback::Blocked(_), Setback::Skipped { .. }) => true,
-        (Setback::SlowPoll(left), Setback::SlowPoll(poll)) => left.overslept + left.overslept <= poll.overslept,
-        (Setback::Unstarted { .. }, Setback::Unstarted { .. }) => false,
-        (Setback::SlowPoll(_) | Setback::Unstarted { .. }, _) => true,
-        _ => false,
-    }
+/// Returns whether at most half of `setback` is left, and nothing worse has taken its place. No request may fail.
+fn is_relieved(setback: Setback, before: &TrialRun, after: &TrialRun) -> bool {
+    let costs = [before, after].map(|run| run.report.costs(&run.history));
+    let skips_more = costs[1].skipped > costs[0].skipped;
+    let allowed_failures = if setback == Setback::Failed { 0 } else { before.report.failed_requests.len() };
+    2 * after.size_of(setback) <= before.size_of(setback)
+        && after.report.failed_requests.len() <= allowed_failures
+        && Setback::of(&after.history, &after.report).is_none_or(|left| left >= setback)
+        && !skips_more
 }

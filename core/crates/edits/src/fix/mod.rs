@@ -11,6 +11,7 @@
 mod combinations;
 mod goal;
 mod search;
+mod setback;
 mod trial_run;
 mod trials;
 mod variations;
@@ -23,6 +24,7 @@ use locklab_scenario::{EditKind, Scenario};
 
 pub use self::goal::Goal;
 use self::search::Search;
+pub use self::setback::Setback;
 pub use self::trial_run::TrialRun;
 use crate::{Design, Edit};
 

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use locklab_checker::{Harm, Report, RunVerdict, Verdict};
+use locklab_checker::{Harm, Report, Verdict};
 use locklab_history::choices::Choices;
 use locklab_history::time::Span;
 use locklab_history::{EndReason, History};
 use locklab_scenario::Scenario;
 use locklab_simulator::Plan;
 
+use super::Setback;
 use super::goal::curable_harms;
 use crate::Design;
 use crate::served::Served;
@@ -51,7 +52,7 @@ impl TrialRun {
     }
 
     /// Returns the longest time for which a lock stayed taken without being used, up to one lease.
-    pub(super) fn outage(&self) -> Span {
+    pub fn outage(&self) -> Span {
         let lengths = self.report.metrics.orphan_intervals.iter().map(|(from, until)| until.since(*from));
         let longest = lengths.max().unwrap_or_default();
         self.lease.map_or(longest, |lease| lease.min(longest))
@@ -62,14 +63,18 @@ impl TrialRun {
         self.outage() >= MIN_OUTAGE
     }
 
+    pub(super) fn size_of(&self, setback: Setback) -> u64 {
+        setback.size(&self.report, &self.report.costs(&self.history))
+    }
+
     pub(super) fn served(&self) -> Served {
         Served::in_run(&self.history, &self.report)
     }
 
     pub(super) fn is_decided(&self) -> bool {
-        let is_empty = self.report.run_verdict == RunVerdict::NotTested && self.served().completed == 0;
+        let is_empty = self.report.is_untested() && self.served().completed == 0;
         !is_empty
-            && self.report.run_verdict != RunVerdict::Unknown
+            && !self.report.is_undecided()
             && Harm::properties().all(|property| *self.report.verdict(property) != Verdict::Unknown)
     }
 

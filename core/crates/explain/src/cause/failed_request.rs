@@ -8,7 +8,7 @@ use super::analysis::Analysis;
 use crate::finding::TracedCause;
 use crate::rejection::{Reason, describe_conflict};
 use crate::trace::Call;
-use crate::{CauseKind, Rule, setback};
+use crate::{CauseKind, Rule, obstacle};
 
 impl<'a> Analysis<'_, 'a> {
     /// Explains the obstacle at which a client gave up.
@@ -50,7 +50,7 @@ impl<'a> Analysis<'_, 'a> {
                 name,
                 time,
                 free = poll.overslept,
-                reason = setback::explain_slow_poll(trace, *poll)
+                reason = obstacle::explain_slow_poll(trace, *poll)
             );
             return Some(CauseKind::FailedRequest.at(end, claim));
         }

@@ -4,7 +4,8 @@ use locklab_checker::IneffectiveFault;
 use locklab_i18n::{Text, tr};
 use serde::{Deserialize, Serialize};
 
-/// One thing that had to change with a scenario's lock. Faults are numbered from 1, as they were before the change.
+/// One thing that had to change with a scenario's lock. Faults are numbered from 1, as they were before the change,
+/// and named by a [noun](crate::FaultType::noun).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "the variants document their fields")]
@@ -12,9 +13,9 @@ pub enum Adaptation {
     /// The servers named in `to` replace those in `from`. Without a lock, `to` may be empty.
     ServersReplaced { from: Vec<String>, to: Vec<String> },
     /// A fault, or its trigger, is now on these `servers`. It has become `count` faults.
-    FaultMoved { fault: u32, servers: Vec<String>, change: FaultChange, count: u32 },
+    FaultMoved { fault: u32, noun: Text, servers: Vec<String>, change: FaultChange, count: u32 },
     /// A fault has no equivalent on the new servers.
-    FaultDropped { fault: u32 },
+    FaultDropped { fault: u32, noun: Text },
     /// The clock and the network links that were set for the server `from` now belong to these servers.
     ClockAndLinksMoved { from: String, clock_to: String, links_to: Vec<String> },
     /// A clock or a network link was set for a `server` that has no equivalent.
@@ -40,27 +41,27 @@ pub enum FaultChange {
 }
 
 impl Adaptation {
-    /// Returns a clause such as "fault 1 becomes a crash of node-1".
+    /// Returns a clause such as "the failover becomes a crash of node-1".
     pub fn describe(&self) -> Text {
         match self {
             Adaptation::ServersReplaced { to, .. } if to.is_empty() => tr!("the lock's servers are removed"),
             Adaptation::ServersReplaced { from, to } => {
                 tr!("the lock runs on {to} instead of {from}", to = Text::list(to), from = Text::list(from))
             }
-            Adaptation::FaultMoved { fault, servers, change, .. } => {
+            Adaptation::FaultMoved { noun, servers, change, .. } => {
                 let servers = Text::list(servers);
                 match change {
-                    FaultChange::Same => tr!("fault {fault} moves to {servers}", fault, servers),
-                    FaultChange::Crash => tr!("fault {fault} becomes a crash of {servers}", fault, servers),
+                    FaultChange::Same => tr!("the {noun} moves to {servers}", noun, servers),
+                    FaultChange::Crash => tr!("the {noun} becomes a crash of {servers}", noun, servers),
                     FaultChange::DurableCrash => {
-                        tr!("fault {fault} becomes a crash of {servers}, which loses no data", fault, servers)
+                        tr!("the {noun} becomes a crash of {servers}, which loses no data", noun, servers)
                     }
                     FaultChange::Election => {
-                        tr!("fault {fault} becomes a leader election in {servers}, which loses no data", fault, servers)
+                        tr!("the {noun} becomes a leader election in {servers}, which loses no data", noun, servers)
                     }
                 }
             }
-            Adaptation::FaultDropped { fault } => tr!("fault {fault} has no equivalent there, and is left out", fault),
+            Adaptation::FaultDropped { noun, .. } => tr!("the {noun} has no equivalent there, and is left out", noun),
             Adaptation::ClockAndLinksMoved { from, clock_to, links_to } => {
                 let links_to = Text::list(links_to);
                 tr!("the clock of {from} goes to {clock_to}, and its links to {links_to}", from, clock_to, links_to)
@@ -97,8 +98,8 @@ impl Adaptation {
     /// Returns the faults that a run no longer tests as they were meant.
     pub fn untested_faults(&self) -> Vec<IneffectiveFault> {
         match self {
-            Adaptation::FaultDropped { fault } => {
-                let reason = tr!("Fault {fault} has no equivalent on this lock's servers.", fault);
+            Adaptation::FaultDropped { fault, noun } => {
+                let reason = tr!("the {noun} has no equivalent on this lock's servers", noun);
                 vec![IneffectiveFault { fault: *fault, reason }]
             }
             Adaptation::DataMoved { escaped_faults } => escaped_faults.iter().copied().map(misses_data).collect(),
@@ -125,12 +126,12 @@ impl Adaptation {
     fn faults_made_of(&self, original: u32) -> Option<u32> {
         match *self {
             Adaptation::FaultMoved { fault, count, .. } if fault == original => Some(count),
-            Adaptation::FaultDropped { fault } if fault == original => Some(0),
+            Adaptation::FaultDropped { fault, .. } if fault == original => Some(0),
             _ => None,
         }
     }
 }
 
 fn misses_data(fault: u32) -> IneffectiveFault {
-    IneffectiveFault { fault, reason: tr!("Fault {fault} hits this lock's servers, but no longer the data.", fault) }
+    IneffectiveFault { fault, reason: tr!("a fault hits this lock's servers, but no longer the data") }
 }

@@ -21,6 +21,7 @@ pub(super) fn follow_data(scenario: &mut Scenario, adaptations: &mut Vec<Adaptat
             scenario.faults.push(fault);
             continue;
         };
+        let noun = kind.fault_type().noun();
         let mut servers: Vec<String> = Topology::Database.names().iter().map(ToString::to_string).collect();
         scenario.faults.push(Fault { kind, at: fault.at.clone() });
         if keeps_resource {
@@ -31,7 +32,7 @@ pub(super) fn follow_data(scenario: &mut Scenario, adaptations: &mut Vec<Adaptat
         // The fault's trigger may have moved already.
         adaptations.retain(|other| !matches!(other, Adaptation::FaultMoved { fault, .. } if *fault == original));
         let count = servers.len() as u32;
-        adaptations.push(Adaptation::FaultMoved { fault: original, servers, change: FaultChange::Same, count });
+        adaptations.push(Adaptation::FaultMoved { fault: original, noun, servers, change: FaultChange::Same, count });
     }
 }
 

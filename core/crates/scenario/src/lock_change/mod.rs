@@ -36,7 +36,7 @@ impl Scenario {
     /// assert_eq!(
     ///     Adaptation::describe_all(&adaptations).english(),
     ///     "the lock runs on etcd instead of redis, replica-1; \
-    ///      fault 1 becomes a leader election in etcd, which loses no data"
+    ///      the failover becomes a leader election in etcd, which loses no data"
     /// );
     /// ```
     pub fn change_lock(&mut self, lock: &LockSpec, setup: LockSetup) -> Vec<Adaptation> {

@@ -105,14 +105,16 @@ fn move_faults(scenario: &mut Scenario, map: &ServerMap) -> Vec<Adaptation> {
     let new_names = names(map.target.as_ref());
     let mut adaptations = Vec::new();
     for (number, fault) in (1..).zip(std::mem::take(&mut scenario.faults)) {
+        let noun = fault.kind.fault_type().noun();
         let Some(moved) = map.fault(&fault) else {
-            adaptations.push(Adaptation::FaultDropped { fault: number });
+            adaptations.push(Adaptation::FaultDropped { fault: number, noun });
             continue;
         };
         let servers: BTreeSet<NodeId> = moved.iter().flat_map(named_servers).collect();
         if !servers.is_empty() {
             adaptations.push(Adaptation::FaultMoved {
                 fault: number,
+                noun,
                 servers: servers.iter().map(|node| new_names[usize::from(node.0)].clone()).collect(),
                 change: map.change(&fault.kind),
                 count: moved.len() as u32,

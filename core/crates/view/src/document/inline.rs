@@ -2,7 +2,6 @@
 
 use std::ops::Add;
 
-use locklab_checker::Ending;
 use locklab_i18n::{Language, Localize, Text};
 
 /// Text whose parts can differ in tone. Anything that implements [`Localize`] converts to it, and `+` joins parts.
@@ -54,28 +53,6 @@ impl TextTone {
 }
 
 /// The color of a headline. A guard that kept the data intact is a success.
-impl From<Ending> for TextTone {
-    fn from(ending: Ending) -> TextTone {
-        match ending {
-            Ending::DataCorrupted
-            | Ending::HalfDone
-            | Ending::LockLeftBehind
-            | Ending::RunsMissed
-            | Ending::Blocked
-            | Ending::RequestFailed => TextTone::Error,
-            Ending::LockViolated
-            | Ending::WorkWasted
-            | Ending::NotJudged
-            | Ending::IntactByLuck
-            | Ending::Unknown
-            | Ending::NotTested
-            | Ending::GuardedInDoubt
-            | Ending::InDoubt(_) => TextTone::Warning,
-            Ending::Guarded | Ending::Uncontended | Ending::Clean => TextTone::Success,
-        }
-    }
-}
-
 impl Inline {
     /// Links the text to an [anchor](super::Document::anchor) of the same HTML page.
     pub fn link(mut self, anchor: String, tooltip: Text) -> Inline {

@@ -2,12 +2,12 @@
 //!
 //! ```text
 //!                   0s                 17s
-//! v1 setnx-del      AAaaaaaaaaaaaaaaaaaBBB  ✓ Data intact; B waited 16s
-//! v4 token-lua      AAaaaaaaaaa###aaaaA     ✗ 1 update lost
+//! v1 SETNX          AAaaaaaaaaaaaaaaaaaBBB  ✓ No damage: B waited 16 s for the lock
+//! v4 Lua release    AAaaaaaaaaa###aaaaA     ✗ Data corrupted: B's deposit was lost
 //! ```
 
-mod outcome;
-pub use outcome::ResultMark;
+mod mark;
+pub use mark::ResultMark;
 
 mod plot;
 mod sketch;
@@ -42,10 +42,8 @@ pub struct LadderRow {
     pub name: Text,
     /// How the run ended.
     pub mark: ResultMark,
-    /// What happened to the data, and who was kept waiting.
+    /// The first line of its report.
     pub outcome: Text,
-    /// Whether the run had damage or a stuck lock. A lock can also fail without either.
-    pub is_harmed: bool,
     /// The length of the longest wait for the lock.
     pub longest_wait: Span,
     clients: Vec<String>,
@@ -63,9 +61,8 @@ impl LadderRow {
         let scene = crate::scene(history, Highlight::from_report(report, &history.header));
         LadderRow {
             name,
-            mark: report.ending().into(),
-            outcome: outcome::describe(history, report),
-            is_harmed: scene.highlights.iter().any(|highlight| highlight.is_harmful),
+            mark: report.run_verdict.into(),
+            outcome: report.headline(history).text(),
             longest_wait: report.metrics.longest_wait,
             clients: history.header.clients.iter().map(|client| client.name.clone()).collect(),
             strip: strip::segments(&scene),
@@ -81,22 +78,12 @@ impl LadderRow {
             name,
             mark: ResultMark::Unknown,
             outcome: reason,
-            is_harmed: false,
             longest_wait: Span::ZERO,
             clients: Vec::new(),
             strip: Vec::new(),
             items: Vec::new(),
             end: Time::START,
             is_overlap_a_violation: false,
-        }
-    }
-
-    /// Returns the mark that the row's picture shows. Only harm is a failure there, and any other flaw is a risk.
-    pub fn picture_mark(&self) -> ResultMark {
-        match self.mark {
-            ResultMark::Passed => ResultMark::Passed,
-            ResultMark::Failed if self.is_harmed => ResultMark::Failed,
-            ResultMark::Failed | ResultMark::Risky | ResultMark::Unknown => ResultMark::Risky,
         }
     }
 
@@ -107,7 +94,7 @@ impl LadderRow {
                 && is_close(left.from, right.from)
                 && is_close(left.until, right.until)
         };
-        (self.mark, self.is_harmed, &self.outcome) == (other.mark, other.is_harmed, &other.outcome)
+        (self.mark, &self.outcome) == (other.mark, &other.outcome)
             && self.items.len() == other.items.len()
             && self.items.iter().zip(&other.items).all(is_alike)
     }

@@ -104,7 +104,7 @@ impl Canvas {
     /// Writes the name and the outcome, on one line if they fit.
     fn heading(&mut self, row: &LadderRow) {
         let outcome = format!("{} {}", row.mark.symbol(), row.outcome.in_language(self.language));
-        let class = match row.picture_mark() {
+        let class = match row.mark {
             ResultMark::Passed => "outcome saved",
             ResultMark::Failed => "outcome broken",
             ResultMark::Risky | ResultMark::Unknown => "outcome fault",

@@ -94,7 +94,7 @@ fn strip(row: &LadderRow, end: Time, length: usize) -> Vec<Fragment> {
         let style = match segment.map(|segment| &segment.inside[..]) {
             None | Some([]) => Style::Faint,
             Some([client]) => Style::Client(*client),
-            Some(_) if row.is_overlap_a_violation && row.is_harmed => Style::Violation,
+            Some(_) if row.is_overlap_a_violation && row.mark == ResultMark::Failed => Style::Violation,
             Some(_) => Style::Plain,
         };
         Fragment { text: segment.map_or(' ', |segment| symbol(row, segment)).to_string(), style }
@@ -130,7 +130,7 @@ fn axis(end: Time, length: usize, language: Language) -> String {
 }
 
 fn style(row: &LadderRow) -> Style {
-    match row.picture_mark() {
+    match row.mark {
         ResultMark::Passed => Style::Rejected,
         ResultMark::Failed => Style::Violation,
         ResultMark::Risky | ResultMark::Unknown => Style::Fault,

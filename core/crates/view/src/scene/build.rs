@@ -82,11 +82,9 @@ impl Builder<'_> {
             }
             EventKind::Grant { lock, event } => self.on_grant_event(point, *lock, event),
             EventKind::Fault(fault) => self.on_fault(point, fault),
-            EventKind::IneffectiveFault { fault, at, triggered, stopped_target } => {
-                let fault = self.header.fault_number(*fault);
-                let target = stopped_target.map(|target| self.header.machine_name(target));
-                let label = tr!("fault {fault}: no effect", fault);
-                let description = IneffectiveFault::describe(fault, at, *triggered, target);
+            kind @ EventKind::IneffectiveFault { .. } => {
+                let description = IneffectiveFault::of(kind, self.header).map(|it| it.reason).unwrap_or_default();
+                let label = tr!("no effect");
                 self.add_mark(
                     LaneOwner::Faults,
                     point,

@@ -6,7 +6,7 @@ use locklab_i18n::tr;
 use crate::finding::TracedCause;
 use crate::statement::Statement;
 use crate::trace::{Trace, TracedFault};
-use crate::{CauseKind, setback};
+use crate::{CauseKind, obstacle};
 
 /// Finds a lease that is renewed for work that never resumes. No property forbids this: the lock is still in use.
 pub fn hung_holder<'a>(trace: &Trace<'a>) -> Option<TracedCause<'a>> {
@@ -23,7 +23,7 @@ pub fn hung_holder<'a>(trace: &Trace<'a>) -> Option<TracedCause<'a>> {
                 name = trace.name(client),
                 at = trace.time(position)
             ),
-            setback::describe_renewed_hang(&trace.name(client)),
+            obstacle::describe_renewed_hang(&trace.name(client)),
         );
         Some(CauseKind::NoUnlock.at(position, claim).citing([renewal]))
     })

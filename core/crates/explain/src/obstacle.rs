@@ -1,58 +1,23 @@
-//! Explains a [`Setback`], which has no root cause because it violates nothing.
+//! Tells what held a client up where no property was violated, so that there is no root cause.
 
-use locklab_checker::{Absence, LockWait, Manner, Report, Setback, UnusedLease};
-use locklab_history::time::Rounded;
+use locklab_checker::{LockWait, Manner, Report};
 use locklab_history::wire::{ClientId, SqlCode};
-use locklab_history::{Access, EffectId, GrantEnd, NEVER, Outcome, ServiceKind};
+use locklab_history::{Access, EffectId, NEVER, Outcome};
 use locklab_i18n::{Text, tr};
 
 use crate::trace::Trace;
 
-/// Returns what the headline does not say already.
-pub fn explain(trace: &Trace, report: &Report, setback: Setback) -> Option<Text> {
-    match setback {
-        Setback::Failed => {
-            let obstacle = &report.failed_requests.first()?.obstacle;
-            let error = store_error(trace, *obstacle.clients.first()?, obstacle.effect);
-            error.filter(|_| obstacle.manner == Some(Manner::Error))
-        }
-        Setback::SlowPoll(poll) => Some(explain_slow_poll(trace, poll)),
-        Setback::Skipped { .. } | Setback::Blocked(_) => {
-            explain_unused_lease(trace, &report.blockage(trace.history)?.lease)
-        }
-        Setback::Unstarted { .. } | Setback::NearMiss { .. } => None,
-    }
-}
-
-/// Says what kept a lease in place that nobody was using.
-fn explain_unused_lease(trace: &Trace, unused: &UnusedLease) -> Option<Text> {
-    let lease = trace.leases.find(unused.lock, unused.grant)?;
-    let (name, term) = (trace.name(unused.holder), lease.last_term());
-    let is_renewed = lease.terms[1..].iter().any(|term| {
-        let at = trace.time(term.position);
-        term.by == Some(unused.holder) && unused.from < at && at < unused.until
-    });
-    let has_lost_session =
-        matches!(lease.ended_by, Some((GrantEnd::Lost, _))) && trace.header.service() == ServiceKind::Database;
-    Some(match (unused.absence, trace.term_length(term).map(|ttl| Rounded(ttl).span())) {
-        _ if unused.is_in_inner_unlock => {
-            tr!("{name} waits for the reply to an unlock before it takes its next step.", name)
-        }
-        (Absence::Hangs, Some(_)) if is_renewed && trace.header.has_watchdog => describe_renewed_hang(&name),
-        (Absence::Hangs, None) => tr!("The lock has no TTL, so a pause of {name} does not free it.", name),
-        (_, None) if has_lost_session => tr!("The lock stayed taken until {name}'s database session ended.", name),
-        (Absence::Hangs, Some(ttl)) => {
-            tr!("A paused holder keeps the lock until its lease expires, and {name}'s lease lasts {ttl}.", name, ttl)
-        }
-        (_, Some(ttl)) if !unused.is_ended_by_holder => {
-            tr!(
-                "A lock that is not released stays taken until its lease expires, and {name}'s lease lasts {ttl}.",
-                name,
-                ttl
-            )
-        }
-        _ => return None,
-    })
+/// Returns what the history shows about a hung holder, a failed request and a slow poll.
+pub fn explain(trace: &Trace, report: &Report) -> Vec<Text> {
+    let hang = report.hung_holder.filter(|_| trace.header.has_watchdog);
+    let failure = report.failed_requests.first().map(|failure| &failure.obstacle);
+    let error = failure.filter(|obstacle| obstacle.manner == Some(Manner::Error));
+    let stories = [
+        hang.map(|holder| describe_renewed_hang(&trace.name(holder))),
+        error.and_then(|obstacle| store_error(trace, *obstacle.clients.first()?, obstacle.effect)),
+        LockWait::slowest_poll(&LockWait::find_all(trace.history)).map(|poll| explain_slow_poll(trace, poll)),
+    ];
+    stories.into_iter().flatten().collect()
 }
 
 /// Says that a watchdog does not notice what becomes of the work.
@@ -65,7 +30,7 @@ pub fn explain_slow_poll(trace: &Trace, poll: LockWait) -> Text {
     tr!(
         "{name} slept for up to {time} between attempts, and the lock became free while it slept.",
         name = trace.name(poll.client),
-        time = Rounded(poll.longest_sleep).span()
+        time = poll.longest_sleep
     )
 }
 
