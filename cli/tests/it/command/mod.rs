@@ -24,6 +24,7 @@ mod shards;
 mod starter_scripts;
 #[cfg(unix)]
 mod terminal;
+mod verdicts;
 mod writing;
 
 use std::io::Write;
