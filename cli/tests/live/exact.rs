@@ -17,7 +17,9 @@ const MIN_COMPARED_RUNS: usize = 238;
 /// Returns a run's history lines without the header, which identifies the servers.
 pub fn events(arguments: &[&str]) -> Vec<String> {
     let output = locklab(&[arguments, &["--format", "history"]].concat());
-    assert!(output.code.is_some_and(|code| code < 2), "{arguments:?}: {}", output.stderr);
+    // A run that is not judged has exit code 3, as trouble with a server does, but no error message.
+    let has_verdict = matches!(output.code, Some(0 | 1)) || (output.code == Some(3) && output.stderr.is_empty());
+    assert!(has_verdict, "{arguments:?}: {}", output.stderr);
     output.stdout.lines().skip(1).map(|line| normalize(line.parse().unwrap()).to_string()).collect()
 }
 
