@@ -182,3 +182,10 @@ fn searches_a_custom_lock_definition() {
     assert_eq!(fixed.code, Some(0), "{}{}", fixed.stdout, fixed.stderr);
     assert!(fixed.stdout.starts_with("No damage"), "{}", fixed.stdout);
 }
+
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn a_harmless_counterexample_does_not_hide_a_fault_that_was_never_injected() {
+    let output = super::on_input("explore", "lost-replica-fault", &["--lock", "etcd", "--scripted-starts"]);
+    assert!(output.code == Some(3) && output.stdout.starts_with("Not judged"), "{}", output.stdout);
+}

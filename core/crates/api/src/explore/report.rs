@@ -155,7 +155,11 @@ impl ExploreReport {
             properties,
         };
         let fails_as_written = report.scripted_run.as_ref().is_some_and(|run| run.verdict.is_failure());
-        if stopped.is_some() || (fails_as_written && report.contradiction().is_some()) {
+        // A harmless counterexample must not turn an incomplete search into a pass.
+        let is_incomplete = stopped.is_some()
+            || !report.properties_with(SearchVerdict::Unknown).is_empty()
+            || !report.coverage.faults_not_fired.is_empty();
+        if is_incomplete || (fails_as_written && report.contradiction().is_some()) {
             report.run_verdict = run_verdict.min(RunVerdict::NotJudged);
         }
         Ok(report)
