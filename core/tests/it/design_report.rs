@@ -31,7 +31,7 @@ fn a_review_starts_from_the_users_numbers_and_has_a_round_example() {
         &[
             "At risk: it works with your pauses of 5 s",
             "28 s",
-            "Why it works today",
+            "When nothing goes wrong",
             "B waits",
             "paused for 40 s",
             "Fix: add a version check",

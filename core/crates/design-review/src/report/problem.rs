@@ -76,7 +76,7 @@ impl Diagnosis {
     }
 
     fn heading_of_protection(&self) -> Text {
-        if self.verdict == Verdict::Safe { tr!("Why it works") } else { tr!("Why it works today") }
+        if self.verdict == Verdict::Safe { tr!("Why it works") } else { tr!("When nothing goes wrong") }
     }
 
     fn heading_of_reasons(&self) -> Text {
