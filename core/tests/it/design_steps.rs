@@ -103,3 +103,16 @@ fn the_margin_of_a_scheduled_job_allows_for_its_files_own_delay() {
     assert!(said.contains("At risk: a node that is over 15 s late") && said.contains("Or record each run"), "{said}");
     assert!(!report.has_fix(), "{said}");
 }
+
+/// A job that makes a call without a key, under a lock that is a transaction.
+fn job_in_locks_transaction() -> Scenario {
+    let lock = "lock.kind=advisory-xact ; servers.service=database ; wait=0s";
+    design("lock, read, 5s, call, write, unlock", &[JOB, lock, "skip_if_done=true ; ruled_out=['call-key']"])
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn a_crash_that_frees_the_lock_is_not_called_a_delay() {
+    let reasons = format!("{:?}", review(&job_in_locks_transaction().to_toml()).diagnosis.reasons);
+    assert!(reasons.contains("crashe") && !reasons.contains("was delayed"), "{reasons}");
+}

@@ -4,7 +4,7 @@
 //! An [`Effect`] is a request to the resource with its outcome.
 
 use locklab_checker::{Property, Violation, effect_name};
-use locklab_history::{Access, ClientEvent, Effect, EffectId, EventKind, Mode, NEVER};
+use locklab_history::{Access, ClientEvent, Effect, EffectId, EventKind, FaultEvent, Mode, NEVER};
 use locklab_i18n::{Text, tr};
 
 use super::analysis::Analysis;
@@ -112,10 +112,15 @@ impl<'a> Analysis<'_, 'a> {
         let is_commit_inside = trace.commit_sent(request).is_some_and(|sent| sent < hold.left);
         let arrived = if is_commit_inside { position } else { trace.executed(request) };
         // A crash gives nothing up: the lease still covers a request that was on its way.
-        let is_covered = arrived < first_end && trace.has_crashed(hold.client, hold.entered..arrived);
-        if hold.left < arrived && !is_covered {
+        let has_crashed = trace.has_crashed(hold.client, hold.entered..arrived);
+        if hold.left < arrived && !(has_crashed && arrived < first_end) {
             if let Some(cause) = slow_request::explain(trace, request, arrived) {
                 return Some(cause);
+            }
+            // A lock that ends with the crashed session is gone before even a punctual request arrives.
+            let mut faults_on_way = trace.faults(trace.sent(request).unwrap_or(hold.entered)..arrived);
+            if has_crashed && faults_on_way.all(|fault| matches!(fault.event, FaultEvent::Crashed { .. })) {
+                return None;
             }
             let at = trace.time(arrived);
             let claim = Statement::new(
