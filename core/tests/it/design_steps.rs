@@ -3,7 +3,8 @@
 use locklab_core::api::{self, RunSpec};
 use locklab_core::checker::{Harm, Property, check};
 use locklab_core::compare::FailureMode;
-use locklab_core::design_review::{Condition, TestBed};
+use locklab_core::design_review::{Condition, StepKind, TestBed, Verdict};
+use locklab_core::edits::Edit;
 use locklab_core::history::{ClientStep, History};
 use locklab_core::scenario::Scenario;
 use locklab_core::time::{Span, Time};
@@ -115,4 +116,19 @@ fn job_in_locks_transaction() -> Scenario {
 fn a_crash_that_frees_the_lock_is_not_called_a_delay() {
     let reasons = format!("{:?}", review(&job_in_locks_transaction().to_toml()).diagnosis.reasons);
     assert!(reasons.contains("crashe") && !reasons.contains("was delayed"), "{reasons}");
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn a_call_without_a_key_is_offered_a_claim_that_makes_it_safe() {
+    let bill = "resource.kind=status ; resource.states=['open','paid'] ; stored_in=mysql";
+    let status = design("lock, read, 1s, call, write to=paid, unlock", &[bill, "ruled_out=['call-key']"]);
+    for scenario in [job_in_locks_transaction(), status] {
+        let report = review(&scenario.to_toml());
+        let choice = report.steps.last().unwrap();
+        assert_eq!((choice.kind, &*choice.edits[0]), (StepKind::Choice, "claim"), "{}", text(&report));
+        // The design must also be safe as a file of its own.
+        let claimed = system(&scenario).with([&Edit::Claim]).scenario.to_toml();
+        assert_eq!(review(&claimed).diagnosis.verdict, Verdict::Safe, "{claimed}");
+    }
 }

@@ -1,8 +1,8 @@
 //! Applies edits to a design.
 
 use locklab_application::Reaction;
-use locklab_history::{ClientStep, ResourceKind};
-use locklab_scenario::{ClientSettings, Placeholder, Scenario};
+use locklab_history::ClientStep;
+use locklab_scenario::{ClientSettings, Scenario};
 
 use super::{Design, Edit, keys, rows, steps, triggers};
 
@@ -84,27 +84,16 @@ impl Design {
             Edit::Transaction => self.add_transaction(old),
             Edit::WriteKey => self.add_write_keys(),
             Edit::CallKey => self.scenario.third_party.idempotency_key |= old.has_step(ClientStep::Call),
-            Edit::KeyFromData(name) if old.third_party.idempotency_key => {
-                self.edit_writers(&|client| {
-                    client.operation = Some(Placeholder::Cell(name.clone()).to_string().into())
-                });
-            }
+            Edit::KeyFromData(name) if old.third_party.idempotency_key => self.name_operations_after(name.clone()),
             Edit::KeyFromData(_) => {}
             Edit::Redelivery => self.add_redelivery(old),
             Edit::CallFirst => self.edit_writers(&|client| steps::call_first(&mut client.steps)),
             Edit::CallLast => self.edit_writers(&|client| steps::call_last(client, old)),
-            Edit::Claim => self.add_claims(old),
+            Edit::Claim => self.add_claims(),
             Edit::RemoveClaim => self.edit_writers(&|client| steps::remove_claim(client, old)),
             Edit::DurableStore => self.move_to_database(),
             Edit::Lock(lock) => self.replace_lock(lock),
         }
-    }
-
-    /// A job that is only timed work gets a record with its claim.
-    fn add_claims(&mut self, old: &Scenario) {
-        self.edit_writers(&|client| steps::claim_first(client, old));
-        let timed = self.scenario.resources.iter_mut().filter(|resource| resource.kind.is_timed_job());
-        timed.for_each(|resource| resource.kind = ResourceKind::Job);
     }
 
     /// Edits each client that updates data, makes a call or does work that must not overlap.

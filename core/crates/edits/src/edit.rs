@@ -290,11 +290,15 @@ pub enum Edit {
     /// ```
     CallLast,
 
-    /// Clients commit a claim of their job before they act on it.
+    /// Clients commit a claim of their job, or of the call for a status, before they act on it.
     /// ```text
     /// given:  resource.kind=job
     /// before: lock, 1s, call, unlock
     /// after:  lock, claim, 1s, call, unlock
+    ///
+    /// given:  resource.kind=job ; servers.service=database ; lock.kind=advisory-xact ; stored_in=postgresql
+    /// before: lock, 1s, call, unlock
+    /// after:  claim, lock, 1s, call, unlock
     /// ```
     Claim,
 

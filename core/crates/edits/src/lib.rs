@@ -14,6 +14,8 @@
 
 mod apply;
 
+mod claim;
+
 mod contention;
 
 mod deadlock;

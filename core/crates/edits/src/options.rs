@@ -1,7 +1,7 @@
 //! The edits that can be made to one design.
 
 use locklab_history::time::Span;
-use locklab_history::{ClientStep, Guard, History, ResourceKind, UpdateRule};
+use locklab_history::{Guard, History, ResourceKind};
 use locklab_locks::{LockSpec, ServerRequirement};
 use locklab_scenario::{DuplicateCost, EditKind, FaultKind, ResourceStore};
 
@@ -77,7 +77,7 @@ impl Options {
     pub fn allows(&self, design: &Design) -> bool {
         let never_frees_key =
             design.changes_lock() && design.takes_lock() && design.keeps_key() && !design.has_fixed_lease();
-        // A claim must be committed before the work, which the lock's transaction would prevent.
+        // The file's claim is inside the lock, and must be committed before the work.
         let defeats_claim = design.changes_lock() && design.lock.is_transaction_scoped() && design.has_claim();
         // The losers would then do the work too, one after the other.
         let queues_work = self.current.scenario.clients.iter().zip(&design.scenario.clients).any(|(old, new)| {
@@ -192,7 +192,7 @@ fn dimensions(design: &Design, lease: Option<&LeaseUse>) -> Vec<Vec<Edit>> {
             vec![Transaction],
             vec![WriteKey],
             vec![CallKey, Claim],
-            Vec::from_iter(key_from_data(design)),
+            Vec::from_iter(design.status_behind_calls().map(Edit::KeyFromData)),
             vec![CallFirst, CallLast],
         ]);
     }
@@ -210,19 +210,6 @@ fn relies_on_stopping(design: &Design) -> bool {
     let can_hear = design.with([&Edit::StopIfLost]).scenario != design.scenario
         && !faults.iter().any(|fault| matches!(fault.kind, FaultKind::Pause { .. }));
     !faults.is_empty() && (design.any_kind(|kind| !kind.has_data()) || (can_hear && !can_check))
-}
-
-/// Proposes to name the operation after a status, if all writers make a call and change that status in the same way.
-fn key_from_data(design: &Design) -> Option<Edit> {
-    let first = design.writers().next().filter(|client| client.steps.contains(&ClientStep::Call))?;
-    let updated = first.cells().filter(|cell| design.scenario.updates(first, *cell));
-    let (name, _) = updated
-        .filter_map(|cell| design.scenario.cell(cell))
-        .find(|(_, it)| it.kind.update_rule() == UpdateRule::SetState)?;
-    design
-        .writers()
-        .all(|client| (&client.steps, client.cell) == (&first.steps, first.cell))
-        .then(|| Edit::KeyFromData(name.clone()))
 }
 
 fn locks(design: &Design) -> Vec<Edit> {

@@ -2,6 +2,8 @@
 //!
 //! A resource is identified by its settings, which include the unique names of its cells.
 
+use std::sync::Arc;
+
 use locklab_application::Reaction;
 use locklab_compare::Protection;
 use locklab_history::{ClientStep, Guard, Rejects, UpdateRule};
@@ -56,6 +58,16 @@ impl Design {
     pub fn duplicate_cost(&self) -> DuplicateCost {
         let is_waste = self.updated_resources().into_iter().all(is_repeatable);
         if is_waste { DuplicateCost::WastesWork } else { DuplicateCost::CorruptsData }
+    }
+
+    /// Returns the name of a status, if all writers make a call and change that status in the same way.
+    pub(super) fn status_behind_calls(&self) -> Option<Arc<str>> {
+        let first = self.writers().next().filter(|client| client.steps.contains(&ClientStep::Call))?;
+        let updated = first.cells().filter(|cell| self.scenario.updates(first, *cell));
+        let (name, _) = updated
+            .filter_map(|cell| self.scenario.cell(cell))
+            .find(|(_, it)| it.kind.update_rule() == UpdateRule::SetState)?;
+        self.writers().all(|client| (&client.steps, client.cell) == (&first.steps, first.cell)).then(|| name.clone())
     }
 
     /// Returns the guards that suit a resource, simplest first.

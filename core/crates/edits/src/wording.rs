@@ -52,6 +52,7 @@ pub fn instruction(current: &Design, design: &Design, edit: &Edit) -> Text {
             tr!("lock the row that the new rows belong to (`FOR UPDATE`) before counting and inserting")
         }
         Edit::Claim if design.is_scheduled_job() => tr!("record each run before it starts"),
+        Edit::Claim if !current.is_job() => tr!("claim the call before making it"),
         Edit::Claim => tr!("claim the job before acting on it"),
         Edit::LookAgain if design.any_kind(ResourceKind::is_filled_on_miss) => {
             tr!("read the cache again under the lock")

@@ -1,6 +1,6 @@
 //! Keeps a client from doing what another has already done.
 
-use locklab_history::{ClientStep, UpdateOptions};
+use locklab_history::{CellId, ClientStep, UpdateOptions};
 use locklab_scenario::{ClientSettings, Scenario};
 
 use super::queries::{base_read, filled_cache, is_claim, is_lock, stores_result, transaction_around};
@@ -47,8 +47,9 @@ pub(crate) fn read_cache_again(client: &mut ClientSettings, scenario: &Scenario)
 /// Makes a client commit a claim of its job before it starts on a call, or on work that is itself the job.
 ///
 /// `read, 1s, call, write` becomes `read, claim, 1s, call, write`, and `1s` becomes `claim, 1s, write`.
-pub(crate) fn claim_first(client: &mut ClientSettings, scenario: &Scenario) {
-    let Some(job) = scenario.job_of(client) else { return };
+///
+/// A rollback would undo the claim, so it comes before any transaction. `is_lock_transaction` says if the lock is one.
+pub(crate) fn claim_first(client: &mut ClientSettings, job: CellId, scenario: &Scenario, is_lock_transaction: bool) {
     let cell = (job != client.cell || scenario.resources.len() > 1).then_some(job);
     let is_timed = client.does_work(&scenario.resources);
     let steps = &mut client.steps;
@@ -60,6 +61,7 @@ pub(crate) fn claim_first(client: &mut ClientSettings, scenario: &Scenario) {
     let before_effects = steps.iter().take_while(|step| !step.is_effect()).count();
     let entry =
         steps[..before_effects].iter().rposition(|step| is_lock(step) || step.is_read()).map_or(0, |last| last + 1);
+    let entry = steps[..entry].iter().position(|step| is_lock_transaction && is_lock(step)).unwrap_or(entry);
     let entry = transaction_around(steps, entry).map_or(entry, |(begin, _)| begin);
     steps.insert(entry, ClientStep::Claim { cell });
 }

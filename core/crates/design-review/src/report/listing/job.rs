@@ -102,6 +102,9 @@ pub(super) fn lay_out(old: &mut Side, new: &mut Side) {
 
 /// Returns what the store holds for a cell. A job has its record and its claims only if a step uses them.
 pub(super) fn stored<'s>(side: &'s Side, cell: CellId) -> Vec<&'s CellSpec> {
+    if !side.has(cell) {
+        return Vec::new();
+    }
     let (spec, claims) = (side.spec(cell), &side.claims[usize::from(cell.0)]);
     if !spec.kind.has_shared_runs() {
         return vec![spec];

@@ -41,12 +41,14 @@ fn lock_table(old: &Side, new: &Side) -> Vec<Text> {
 }
 
 fn data_tables(old: &Side, new: &Side) -> Vec<Text> {
-    let mut cells = Vec::from_iter((0..old.cells.len()).map(|index| CellId(index as u8)));
+    let mut cells = Vec::from_iter((0..new.cells.len()).map(|index| CellId(index as u8)));
+    // The reader has a table for a parent row already.
+    cells.retain(|cell| old.has(*cell) || new.spec(*cell).kind.has_shared_runs());
     cells.retain(|cell| new.spec(*cell).store != ResourceStore::Redis);
     cells.dedup_by_key(|cell| &new.spec(*cell).table);
     let mut statements = Vec::new();
     for cell in cells {
-        let is_moved = old.spec(cell).store == ResourceStore::Redis;
+        let is_moved = old.has(cell) && old.spec(cell).store == ResourceStore::Redis;
         for after in stored(new, cell) {
             let before = stored(old, cell).into_iter().find(|before| before.table == after.table && !is_moved);
             let sql = match before {
@@ -92,8 +94,8 @@ fn lock_comments(old: &Side, new: &Side, lines: &[Line], medium: Medium) -> Vec<
 
 fn data_comments(old: &Side, new: &Side, lines: &[Line]) -> Vec<Text> {
     let mut comments = Vec::new();
-    // The only cell that an edit adds is the parent row.
-    if let Some(added) = new.cells.get(old.cells.len()) {
+    // An edit adds a cell only for a claim, or as the parent row.
+    if let Some(added) = new.cells[old.cells.len()..].iter().find(|added| !added.kind.has_shared_runs()) {
         comments.push(tr!(
             "-- {table} stands for what the rows belong to, such as the room of a booking.",
             table = added.table
@@ -102,7 +104,7 @@ fn data_comments(old: &Side, new: &Side, lines: &[Line]) -> Vec<Text> {
         comments
             .push(tr!("-- parent stands for the column that you look rows up by, such as a user or an email address."));
     }
-    let jobs = new.used_cells().filter(|cell| new.spec(*cell).kind.has_shared_runs());
+    let jobs = new.used_cells().filter(|cell| old.has(*cell) && new.spec(*cell).kind.has_shared_runs());
     comments.extend(jobs.filter_map(|job| job_comment(old, new, job)));
     comments.dedup();
     // Neither INCRBY nor the bigint of a new table holds a fraction.

@@ -55,6 +55,11 @@ impl<'a> Side<'a> {
         DatabaseLock::new(&self.design.lock, self.design.ttl(), wait, self.dialect).filter(|_| self.shows_lock)
     }
 
+    /// Returns whether this side has a cell, which an edit may have added.
+    pub fn has(&self, cell: CellId) -> bool {
+        usize::from(cell.0) < self.cells.len()
+    }
+
     pub fn spec(&self, cell: CellId) -> &CellSpec {
         &self.cells[usize::from(cell.0)]
     }
