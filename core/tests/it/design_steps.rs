@@ -103,6 +103,7 @@ fn the_margin_of_a_scheduled_job_allows_for_its_files_own_delay() {
     let said = text(&report);
     assert!(said.contains("At risk: a node that is over 15 s late") && said.contains("Or record each run"), "{said}");
     assert!(!report.has_fix(), "{said}");
+    assert_eq!(said.matches("CREATE TABLE").count(), 1, "{said}");
 }
 
 /// A job that makes a call without a key, under a lock that is a transaction.

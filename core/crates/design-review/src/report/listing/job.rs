@@ -110,7 +110,8 @@ pub(super) fn stored<'s>(side: &'s Side, cell: CellId) -> Vec<&'s CellSpec> {
         return vec![spec];
     }
     let usage = Usage::new(side, cell);
-    usage.has_record.then_some(spec).into_iter().chain(usage.has_claim.then_some(claims)).collect()
+    let has_record = usage.has_record && !side.unread_records.contains(&cell);
+    has_record.then_some(spec).into_iter().chain(usage.has_claim.then_some(claims)).collect()
 }
 
 /// Returns a job's cell as the old and the new side print it.

@@ -15,7 +15,8 @@ use super::line::{Action, Branch, Condition, Line, Lines};
 /// Adds the lines of a step.
 pub(super) fn add(client: Client, step: usize, lines: &mut Lines) {
     let request = Request::new(client, step);
-    if request.is_spare_read() {
+    let is_unread = request.sent.access != Access::Claim && client.side.unread_records.contains(&request.sent.cell);
+    if is_unread || request.is_spare_read() {
         return;
     }
     let template = Template { uses_key: uses_key(client, step), ..request.template() };

@@ -28,6 +28,9 @@ pub(super) struct Side<'a> {
     pub claims: Vec<CellSpec>,
     /// Whether the lock's statements are shown: because it is new, or because it is the transaction of the other steps.
     shows_lock: bool,
+    /// The jobs that were only timed work before their claim. The simulation records that work, but nobody reads the
+    /// record, so an application needs none.
+    pub unread_records: Vec<CellId>,
 }
 
 impl<'a> Side<'a> {
@@ -47,7 +50,9 @@ impl<'a> Side<'a> {
         let cells = plan.data.cells.iter().zip(design.scenario.cells());
         let cells = Vec::from_iter(cells.map(|(spec, (_, resource))| printed(spec, resource, &design.scenario)));
         let claims = cells.iter().map(claims).collect();
-        Some(Side { design, plan, dialect, library, cells, claims, shows_lock })
+        let previous_cells = (0..).map(CellId).zip(previous.into_iter().flat_map(|it| it.scenario.cells()));
+        let unread_records = previous_cells.filter(|(_, (_, it))| it.kind.is_timed_job()).map(|(id, _)| id).collect();
+        Some(Side { design, plan, dialect, library, cells, claims, shows_lock, unread_records })
     }
 
     /// Returns the lock of a client that waits this long, if its statements are shown.
