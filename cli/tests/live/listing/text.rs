@@ -166,7 +166,7 @@ fn line(text: &str) -> Option<Line> {
             let (statement, comment) = text.split_once("  -- ").unwrap_or((text, ""));
             Line::Sql { statement: statement.into(), label: first_word(comment).into() }
         }
-        "GET" | "MGET" | "SET" | "MSET" | "EXPIRE" | "EVAL" => {
+        "GET" | "MGET" | "SET" | "MSET" | "INCRBY" | "EXPIRE" | "EVAL" => {
             Line::Redis { words: text.split(' ').map(String::from).collect(), script: String::new() }
         }
         "if" => {

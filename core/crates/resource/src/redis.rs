@@ -59,6 +59,9 @@ fn command(spec: &CellSpec, request: &ResourceRequest, key_expiry: Option<Argume
         Verb::Eval { script, key_count }
     } else if request.access == Access::Read {
         Verb::Plain(if key_count == 1 { "GET" } else { "MGET" })
+    } else if request.access.is_atomic() {
+        arguments.push(value_argument(spec, request));
+        Verb::Plain("INCRBY")
     } else if spec.keys == KeyUse::Ignored {
         arguments.push(value_argument(spec, request));
         if let Some(lifetime) = spec.expires_after {
@@ -84,8 +87,9 @@ pub fn answer(spec: &CellSpec, request: &ResourceRequest, reply: &Reply) -> Answ
         value => std::slice::from_ref(value),
     };
     if !needs_script(spec, request) {
+        let returns_value = request.access == Access::Read || request.access.is_atomic();
         let written = Reading { value: request.value.clone(), ..Reading::default() };
-        return Answer::Accepted(if request.access == Access::Read { reading(spec, request, values) } else { written });
+        return Answer::Accepted(if returns_value { reading(spec, request, values) } else { written });
     }
     let rest = values.get(1..).unwrap_or_default();
     match values.first().and_then(Reply::text).as_deref() {
@@ -120,8 +124,16 @@ fn needs_script(spec: &CellSpec, request: &ResourceRequest) -> bool {
     match request.access {
         Access::Read => spec.is_guarded_read(request),
         Access::Claim => false,
-        access => access.is_atomic() || spec.guard != Guard::None || spec.keys == KeyUse::Idempotent,
+        access if access.is_atomic() => !is_plain_increment(spec, request),
+        _ => spec.guard != Guard::None || spec.keys == KeyUse::Idempotent,
     }
+}
+
+/// Returns whether an atomic update changes a number, and has nothing to check or to record.
+fn is_plain_increment(spec: &CellSpec, request: &ResourceRequest) -> bool {
+    matches!(spec.kind.update_rule(), UpdateRule::Decrement | UpdateRule::AddAmount | UpdateRule::Increment)
+        && spec.limit_for(request).is_none()
+        && (spec.guard, spec.keys) == (Guard::None, KeyUse::Ignored)
 }
 
 /// Returns the new value or, for an atomic update of a number, the change.
