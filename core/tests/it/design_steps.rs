@@ -133,3 +133,14 @@ fn a_call_without_a_key_is_offered_a_claim_that_makes_it_safe() {
         assert_eq!(review(&claimed).diagnosis.verdict, Verdict::Safe, "{claimed}");
     }
 }
+
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn a_counter_may_stay_in_redis_with_an_increment() {
+    let report =
+        review(&design("lock, read, 1s, write, unlock", &["resource.kind=ledger ; stored_in=redis"]).to_toml());
+    let [safe, choice] = &report.steps[..] else { panic!("{}", text(&report)) };
+    assert!(safe.is_written() && safe.edits.contains(&"durable-store".to_owned()) && !choice.is_written());
+    assert!(choice.code.programs[0].diff.english().contains("+ INCRBY"), "{}", text(&report));
+    assert!(choice.notes.iter().any(|note| note.english().contains("data loss in Redis")), "{}", text(&report));
+}

@@ -43,7 +43,7 @@ impl DesignFix {
         let hold =
             second.is_none_or(|(kind, _)| kind == StepKind::Choice).then(|| DesignFix::longer_hold(review)).flatten();
         let second = second.map(|(kind, id)| DesignFix::second(review, kind, id, hold.is_some()));
-        [first, hold, second].into_iter().flatten().collect()
+        [first, hold, second, DesignFix::in_redis(review)].into_iter().flatten().collect()
     }
 
     /// Returns whether `--fix` writes the step.
@@ -123,6 +123,16 @@ impl DesignFix {
         let step = DesignFix::new(kind, summary, &base, &edited.design, review.verdict(edited));
         DesignFix { reason: if follows_choice { Text::default() } else { remaining_harm(review) }, ..step }
             .noting([relation, exclusion(&review.searches[&Step::Safety].excluded)])
+    }
+
+    /// Offers to keep the data in Redis, if its loss there is the only harm that the tests have then found.
+    fn in_redis(review: &Review) -> Option<DesignFix> {
+        let (base, kept) = (review.fixed().design.adopted(), &review.assessments[review.kept_in_redis?]);
+        let mut risks = kept.risks(&review.criteria).into_iter().filter(|risk| risk.worst().lowers_verdict());
+        let loss = risks.next().filter(|risk| risk.worst().is_loss_by_redis && risks.next().is_none())?;
+        let summary = tr!("Or keep the data in Redis, and {advice}", advice = instructions(&base, &kept.design));
+        let price = tr!("That is a smaller change, but {clause}.", clause = loss.clause(&kept.design));
+        Some(DesignFix::new(StepKind::Choice, summary, &base, &kept.design, Verdict::AtRisk).noting([Some(price)]))
     }
 
     /// A longer minimum hold makes no job safe, but it needs no table. Its margins are measured.

@@ -24,7 +24,13 @@ const MAX_LINES: usize = 3;
 pub(super) fn outlook(review: &Review) -> Text {
     let advised = review.advised();
     let has_two_steps = review.fixed_id() != DesignId::Current && !std::ptr::eq(advised, review.fixed());
-    let edits = if has_two_steps { tr!("With both steps") } else { tr!("With the fix") };
+    // The reader must not take the choice to stay in Redis, which stands just above, for the safe one.
+    let follows_choice = review.kept_in_redis.is_some() && !std::ptr::eq(advised, review.fixed());
+    let edits = match (follows_choice, has_two_steps) {
+        (true, _) => tr!("With the advice that uses a database"),
+        (false, true) => tr!("With both steps"),
+        (false, false) => tr!("With the fix"),
+    };
     let conditions = Vec::from_iter(provisos(advised).into_iter().map(|proviso| proviso.clause));
     match review.verdict(advised) {
         _ if advised.design.edits.is_empty() => tr!("What remains"),

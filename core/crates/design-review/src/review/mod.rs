@@ -75,6 +75,8 @@ pub struct Review {
     pub(crate) searches: BTreeMap<Step, FixSearch>,
     /// The design that has the second step without the first, if there are both.
     pub(crate) second_step_alone: Option<DesignId>,
+    /// The design that has the second step, but keeps its data in Redis, if that step moves it and does more.
+    pub(crate) kept_in_redis: Option<DesignId>,
     /// The designs with other locks, which show whether a move to them would help.
     pub(crate) alternatives: Vec<DesignId>,
 }
@@ -96,6 +98,7 @@ impl Review {
             diagnosis: None,
             searches: BTreeMap::new(),
             second_step_alone: None,
+            kept_in_redis: None,
             alternatives: Vec::new(),
         }
     }

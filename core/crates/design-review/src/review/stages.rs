@@ -75,6 +75,7 @@ impl Review {
     /// Finds the second step, and asks whether it needs the first.
     fn make_safe(&mut self) -> Resumable {
         self.finish_search(Step::Safety)?;
+        self.try_keeping_in_redis()?;
         let Some((kind, id)) = self.second_step().filter(|_| self.fixed_id() != DesignId::Current) else {
             return Continue(());
         };
@@ -87,6 +88,19 @@ impl Review {
             self.judge(alone)?;
         }
         Continue(())
+    }
+
+    /// Tests the second step without its move to a database, which a counter or a flag may not be worth.
+    fn try_keeping_in_redis(&mut self) -> Resumable {
+        let Some((_, id)) = self.second_step() else { return Continue(()) };
+        let (base, edits) = (self.fixed().design.adopted(), &self.assessments[id].design.edits);
+        let kept = base.with(edits.iter().filter(|edit| !matches!(edit, Edit::DurableStore)));
+        if !(1..edits.len()).contains(&kept.edits.len()) || kept.has_left_redis(&base) {
+            return Continue(());
+        }
+        let kept = self.assessments.add(kept);
+        self.kept_in_redis = Some(kept);
+        self.run(kept, Depth::Verdict, &self.conditions)
     }
 
     fn compare(&mut self) -> Resumable {
