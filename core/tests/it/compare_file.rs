@@ -55,10 +55,14 @@ fn the_price_for_a_file_follows_from_its_work_clients_and_latency() {
 }
 
 #[test]
-fn a_test_that_leaves_little_stock_does_not_hide_a_late_release() {
-    let file = scenario("lock.kind=set-nx-ex ; resource.kind=stock ; resource.initial=1000");
-    let report = compare(RunSpec::from(&file), &["v3"], &[FailureMode::DelayRelease]);
-    assert_eq!(report.rows[0].cells[1].result.verdict, CellVerdict::Corrupted);
+fn little_stock_does_not_hide_a_late_release() {
+    let balance = "resource.kind=ledger ; resource.minimum=0 ; amount=-30 ; resource.initial=40";
+    for data in ["resource.kind=stock ; resource.initial=1", "resource.kind=stock ; resource.initial=1000", balance] {
+        let file = scenario(&format!("lock.kind=set-nx-ex ; {data}"));
+        let report = compare(RunSpec::from(&file), &["v4"], &[FailureMode::DelayRelease]);
+        let verdicts = [0, 1].map(|row| report.rows[row].cells[1].result.verdict.clone());
+        assert_eq!(verdicts, [CellVerdict::Corrupted, CellVerdict::Safe], "{data}");
+    }
 }
 
 #[test]

@@ -60,8 +60,8 @@ fn a_button_shows_harm_exactly_when_compare_finds_it() {
     assert!(disagreements.is_empty(), "{}", disagreements.join("\n"));
     expect![[r#"
         v1: crash delay failover restart
-        v2: pause work crash delay partition failover restart jump
-        v3: pause work delay partition failover restart jump
+        v2: pause work crash delay release partition failover restart jump
+        v3: pause work delay release partition failover restart jump
         v4: pause work delay partition failover restart jump
         v5: pause delay partition failover restart jump
         fenced: failover restart

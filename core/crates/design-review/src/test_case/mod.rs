@@ -10,7 +10,8 @@
 //!    visibility timeout. Limits on waits and attempts are judged with the file's own clients, in a `Crowd`.
 //! 2. **It may make requests faster**, and a `Workload` then chooses their times and faults.
 //! 3. **It may start from less stock, funds or room for rows**, but only from an amount that repeating the file's
-//!    operations can reach. See `supply`.
+//!    operations can reach. Only a late release, which harms the next two requests, may start one operation before the
+//!    file's stock or funds. See `supply`.
 //!
 //! It keeps everything else:
 //!

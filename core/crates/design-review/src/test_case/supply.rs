@@ -179,13 +179,15 @@ fn room(resource: &ResourceSettings) -> Option<i64> {
     }
 }
 
-/// Returns a test's resources with room for one more request before its rivals, as far as the file has that much.
+/// Returns a test's resources with room for one more request before its rivals.
+///
+/// A stock or a balance had that much one request earlier, even if the file starts with less. A limit on rows did not.
 pub(crate) fn with_room_for_another(design: &Design, test: &Scenario) -> Vec<ResourceSettings> {
     let mut resources = test.resources.to_vec();
-    for (tested, stated) in resources.iter_mut().zip(&design.scenario.resources) {
-        if let Some((little, all)) = room(tested).zip(room(stated)).filter(|(little, all)| little < all) {
-            set_room(tested, all.min(little.saturating_mul(2)));
-        }
+    for supply in Supply::all(&design.scenario, test).into_iter().filter(|supply| supply.room < 2 * supply.need) {
+        let (stated, wanted) = (&design.scenario.resources[supply.index], supply.room + supply.need);
+        let most = room(stated).filter(|_| !stated.kind.is_balance());
+        set_room(&mut resources[supply.index], most.map_or(wanted, |most| most.min(wanted)));
     }
     resources
 }
