@@ -66,6 +66,15 @@ fn little_stock_does_not_hide_a_late_release() {
 }
 
 #[test]
+fn a_stock_of_one_that_can_hide_a_repeat_gets_a_note() {
+    for (initial, has_note) in [(1, true), (5, false)] {
+        let file = scenario(&format!("resource.kind=stock ; resource.initial={initial} ; redeliver_after=30s"));
+        let notes = compare(RunSpec::from(&file), &["v4"], &[]).file.unwrap().notes;
+        assert_eq!(notes.iter().any(|note| note.english().contains("never had more than")), has_note, "{initial}");
+    }
+}
+
+#[test]
 fn a_redlock_node_that_comes_back_empty_is_unsafe_as_the_report_says() {
     let mechanism = find_mechanisms("redlock").unwrap()[0];
     let verdict = |failure_mode| Cell { mechanism, failure_mode }.decide(Timing::default()).unwrap().verdict;

@@ -13,6 +13,7 @@ use locklab_locks::{LockSpec, ServerRequirement};
 use locklab_scenario::ResourceStore;
 
 use crate::protect::protected;
+use crate::report::last_item;
 use crate::{Condition, DesignCell, DesignJob, DesignRequest, Review, Scope, TestBed};
 
 /// A file, and what to compare its design with.
@@ -89,7 +90,8 @@ impl ComparisonJob {
         let has_moved_data = rows().any(|(design, _)| design.has_left_redis(&self.designs[0]));
         let moved = has_moved_data
             .then(|| tr!("With a lock outside your Redis, the data is on a server that never fails in these tests."));
-        let mut notes = Vec::from_iter(unsupported.chain(moved));
+        let hidden_repeat = last_item(&self.designs[0]).map(|proviso| proviso.hint);
+        let mut notes = Vec::from_iter(unsupported.chain(moved).chain(hidden_repeat));
         notes.dedup();
         notes
     }

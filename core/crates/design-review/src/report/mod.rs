@@ -21,6 +21,7 @@ mod problem;
 pub use problem::Diagnosis;
 mod protection;
 mod proviso;
+pub(crate) use proviso::last_item;
 mod remaining;
 mod risk;
 mod sharing;

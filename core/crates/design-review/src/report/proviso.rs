@@ -11,7 +11,7 @@ use crate::Assessment;
 use crate::test_case::never_plentiful;
 
 /// A condition of the verdict "safe".
-pub(super) struct Proviso {
+pub(crate) struct Proviso {
     /// The clause after "Safe if".
     pub clause: Text,
     /// How to change the file so that the review tests it.
@@ -79,7 +79,7 @@ fn same_row(design: &Design) -> Option<Proviso> {
 }
 
 /// An empty stock refuses a repeated request that a larger one would serve twice.
-fn last_item(design: &Design) -> Option<Proviso> {
+pub(crate) fn last_item(design: &Design) -> Option<Proviso> {
     let may_repeat = design.writers().any(|client| can_repeat(client) || client.operation.is_some());
     let resource = never_plentiful(design).into_iter().find(|resource| may_repeat && !resource.idempotency_key)?;
     let (name, amount) = (data_name(resource), resource.initial.to_string());
