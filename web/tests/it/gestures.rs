@@ -174,7 +174,7 @@ fn the_code_panel_has_the_program_with_its_read_and_write() {
         [Protection::NOTHING, Protection::Guard(Guard::Fencing), Protection::Guard(Guard::Version), Protection::Atomic];
     let listings = checks.map(|check| program(edited(&open("timeline"), &[Edit::SetCheck(Check::Store(check))])));
     expect![[r#"
-        SET lock my_id NX EX 10
+        SET lock my_id NX PX 10000
         n = read_stock()
         if n > 0: write_stock(n - 1)
         unlock(my_id)
@@ -184,12 +184,12 @@ fn the_code_panel_has_the_program_with_its_read_and_write() {
         if n > 0: write_stock(n - 1, if_fence <= t)
         unlock(my_id)
 
-        SET lock my_id NX EX 10
+        SET lock my_id NX PX 10000
         n, v = read_stock()
         if n > 0: write_stock(n - 1, if_unchanged = v)
         unlock(my_id)
 
-        SET lock my_id NX EX 10
+        SET lock my_id NX PX 10000
         n = read_stock()
         UPDATE SET stock = stock - 1
             WHERE stock > 0

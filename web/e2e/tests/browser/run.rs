@@ -68,7 +68,7 @@ fn buttons_and_keys_step_through_the_run() -> anyhow::Result<()> {
         page.click(".show-commands").await?;
         press(page, HOME).await?;
         assert_eq!(page.text_of("output.at").await?, "0s");
-        assert!(page.text_of(".programs .current-line").await?.contains("SET lock my_id NX EX 10"));
+        assert!(page.text_of(".programs .current-line").await?.contains("SET lock my_id NX PX 10000"));
         let first = page.text_of(".step-description").await?;
         assert!(first.contains("SET lock A-1 NX PX 10000"), "{first}");
         assert!(page.text_of(".lock-source li.current-line").await?.contains("SET {key} {token} NX PX {ttl_ms}"));

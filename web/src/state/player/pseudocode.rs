@@ -96,7 +96,6 @@ fn plain_commands(loaded: &LoadedRun, wanted: Phase, ttl: Option<Span>) -> Optio
     let lines = section(&header.definition, wanted).map(|line| line.split(" -> ").next().unwrap_or(line));
     let ttl = ttl.unwrap_or_default().micros() / 1_000;
     let fill = |line: &str| {
-        let line = if ttl.is_multiple_of(1_000) { line.replace("PX {ttl_ms}", "EX {ttl_s}") } else { line.to_owned() };
         let line = line.trim().replace("{key}", &header.locks[0].key).replace("{token}", "my_id");
         let line = line.replace("{ttl_ms}", &ttl.to_string()).replace("{ttl_s}", &ttl.div_ceil(1_000).to_string());
         // A parameter of the lock stays, as a variable.
