@@ -84,7 +84,7 @@ fn a_modified_run_says_so_and_can_be_reset() {
         assert_eq!(violation_count(&opened), 0);
         for view in [View::Run, View::Embed] {
             let html = render(State { view, ..opened.clone() });
-            assert!(html.contains("(your variation)") && html.contains("class=\"restore\""), "{view:?}");
+            assert!(html.contains("Your variation of") && html.contains("class=\"restore\""), "{view:?}");
         }
         let reset = opened.apply(Action::Reset);
         assert!(!reset.loaded.is_changed && violation_count(&reset) == 4);

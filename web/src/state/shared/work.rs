@@ -188,7 +188,7 @@ impl State {
 pub(in crate::state) fn drop_stale_prose(scenario: &mut Scenario) {
     let Some(original) = library::find(&scenario.name).map(|built_in| built_in.scenario()) else { return };
     if scenario.title == original.title {
-        scenario.title = tr!("{title} (your variation)", title = original.title);
+        scenario.title = tr!("Your variation of “{title}”", title = original.title);
     }
     for (text, original) in [(&mut scenario.question, original.question), (&mut scenario.takeaway, original.takeaway)] {
         if *text == original {
