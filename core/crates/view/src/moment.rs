@@ -20,10 +20,17 @@ const MAX_CLAUSES: usize = 3;
 pub struct Moment {
     /// The indices of the events that the sentence names.
     pub events: Vec<u32>,
-    /// Describes what happens, without revealing later events. It is Markdown, with the names of clients in bold.
+    /// Describes what happens, without revealing later events.
     pub sentence: Text,
     /// Whether this moment settles the result. Exactly one does.
     pub is_decisive: bool,
+}
+
+impl Moment {
+    /// Returns the sentence as Markdown, with the names of the scene's clients in bold.
+    pub fn markdown(&self, scene: &Scene) -> Text {
+        Text::from_fn(|language| with_bold_clients(self.sentence.in_language(language), scene))
+    }
 }
 
 /// Returns the faults, entries, lost leases, writes, rejections and violations in order.
@@ -58,8 +65,7 @@ pub fn key_moments(scene: &Scene) -> Vec<Moment> {
         if let Some(overlap) = describe_overlap(scene, at) {
             text = tr!("{text} {overlap}", text, overlap);
         }
-        let sentence = Text::from_fn(|language| with_bold_clients(text.in_language(language), scene));
-        Moment { events, sentence, is_decisive: Some(at) == decisive }
+        Moment { events, sentence: text, is_decisive: Some(at) == decisive }
     };
     clauses.into_iter().map(moment).collect()
 }

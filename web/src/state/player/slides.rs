@@ -147,7 +147,7 @@ impl Deck {
             if moment.is_decisive && !deck.answers.is_empty() {
                 deck.add_with_last_picture(SlideKind::Question, tr!("How will this run end?"));
             }
-            deck.slides.push(Slide::about(loaded, run, moment.events, moment.sentence));
+            deck.slides.push(Slide::about(loaded, run, moment.events.clone(), moment.markdown(&run.scene)));
         }
         deck.slides.push(Slide { gives_answer: true, ..Slide::verdict(loaded, run, conclusion(loaded, run)) });
         deck.reveal_starting_bars();

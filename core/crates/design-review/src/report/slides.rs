@@ -67,8 +67,7 @@ impl DesignReport {
         let count = moments.len() as u64;
         let slide = |(number, moment): (u64, Moment)| {
             DesignSlide::new(tr!("How it fails: step {number} of {count}", number, count), |doc| {
-                // The sentence has the clients' names in Markdown's bold.
-                doc.heading(Text::from_fn(|language| moment.sentence.in_language(language).replace("**", "")));
+                doc.heading(&moment.sentence);
                 doc.moment(scene.clone(), moment.events);
             })
         };
