@@ -76,6 +76,8 @@ pub use review::{Review, Scope, Stage, StepKind, Verdict};
 
 mod schedule;
 
+mod step;
+
 mod sweep;
 
 mod task;

@@ -6,7 +6,7 @@ use super::assessments::DesignId;
 use super::attack::Attack;
 use super::budget::{Effort, STATES_IF_INCOMPLETE};
 use super::model_check::{Checked, IsStopped, ModelCheck};
-use super::review::Step;
+use super::step::Step;
 use super::{Assessment, Condition, ConditionResult, Review, TestBed};
 
 /// One piece of work on one design.

@@ -10,8 +10,9 @@ use super::margins::schedule_margins;
 use super::wording::paragraph;
 use super::{Contrast, DesignCode};
 use crate::assessments::DesignId;
-use crate::review::{FixSearch, Step};
+use crate::review::FixSearch;
 use crate::schedule::allowed_lateness;
+use crate::step::Step;
 use crate::{Assessment, Review, StepKind, Verdict};
 
 /// One step of the advice, or the reason that there is none.

@@ -9,7 +9,8 @@ use super::proviso::provisos;
 use super::sharing::{key_hint, split};
 use super::unjudged;
 use super::wording::data_name;
-use crate::review::{Doubt, Step};
+use crate::review::Doubt;
+use crate::step::Step;
 use crate::test_case::{Premise, never_plentiful};
 use crate::{Review, Verdict};
 

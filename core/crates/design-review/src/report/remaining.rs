@@ -15,7 +15,7 @@ use super::proviso::provisos;
 use super::risk::stated_faults;
 use super::wording::{database_name, list, paragraph, title};
 use crate::assessments::DesignId;
-use crate::review::Step;
+use crate::step::Step;
 use crate::{Assessment, Condition, Review, StepKind, Verdict};
 
 const MAX_LINES: usize = 3;

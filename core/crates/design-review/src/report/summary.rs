@@ -18,7 +18,8 @@ use super::{
     wording,
 };
 use crate::assessments::DesignId;
-use crate::review::{FixSearch, Step};
+use crate::review::FixSearch;
+use crate::step::Step;
 use crate::task::Depth;
 use crate::{Assessment, Condition, Effort, Review, Stage, Trial, Verdict};
 

@@ -17,20 +17,12 @@ use crate::assessments::DesignId;
 use crate::failure::{Failure, Risk};
 use crate::model_check::IsStopped;
 use crate::regression::{Regression, Regressions};
+use crate::step::Step;
 use crate::task::{Depth, Task, Work};
 use crate::{Assessment, Condition, ConditionResult, Weight};
 
 /// The most proposals in one search.
 const MAX_PROPOSALS: usize = 12;
-
-/// A step of the advice.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Step {
-    /// Frees a broken design of the harm in its first line.
-    Fix,
-    /// Frees the design, with that fix, of all harm that lowers its verdict.
-    Safety,
-}
 
 /// The search for one step.
 #[derive(Debug)]

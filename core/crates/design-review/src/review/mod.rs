@@ -5,7 +5,7 @@
 
 mod due_tests;
 mod fix_search;
-pub(crate) use fix_search::{FixSearch, Step};
+pub(crate) use fix_search::FixSearch;
 mod pending;
 mod progress;
 pub(crate) use progress::{ProgressMeter, TOTAL_WORK};
@@ -26,6 +26,7 @@ use self::pending::Pending;
 use super::assessments::{Assessments, DesignId};
 use super::budget::{Budget, Effort};
 use super::failure::Risk;
+use super::step::Step;
 use super::{Assessment, Condition, Criteria, Task, TestBed};
 
 /// What a review covers.

@@ -6,9 +6,10 @@ use locklab_edits::fix::Reach;
 use locklab_edits::{Design, Edit};
 use serde::Serialize;
 
-use super::{Review, Step};
+use super::Review;
 use crate::assessments::DesignId;
 use crate::failure::Failure;
+use crate::step::Step;
 
 /// How a set of edits is offered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

@@ -6,8 +6,9 @@ use locklab_edits::fix::Reach;
 use locklab_edits::{Design, Edit};
 
 use super::pending::Resumable;
-use super::{FixSearch, Review, Stage, Step, StepKind};
+use super::{FixSearch, Review, Stage, StepKind};
 use crate::assessments::DesignId;
+use crate::step::Step;
 use crate::task::Depth;
 use crate::{Condition, Verdict, Weight};
 
