@@ -9,7 +9,7 @@ use locklab_core::scenario::library;
 use locklab_core::simulator;
 use locklab_core::time::Time;
 use locklab_core::view::svg::{Detail, Options, StyleSheet, axis_of, svg, text_width};
-use locklab_core::view::{self, AxisMode, Diagram, Highlight, Point, Scene, Snapshots};
+use locklab_core::view::{self, AxisMode, Diagram, Element, Highlight, LaneOwner, Point, Scene, Snapshots, Tone};
 use locklab_core::wire::NodeId;
 
 use crate::support;
@@ -135,6 +135,18 @@ fn the_simple_level_tells_the_fencing_story_in_about_ten_labels() {
         writes 1 (token 34)
         33 < 34: rejected"#]]
     .assert_eq(&labels.join("\n"));
+}
+
+#[test]
+fn the_simple_level_draws_each_fault_on_its_victims_lane() {
+    for built_in in library::all() {
+        let (_, scene) = run(built_in.name);
+        let marks = (0..).map(Element::Mark).zip(&scene.marks).filter(|(_, mark)| mark.tone == Tone::Fault);
+        for (element, mark) in marks {
+            let lane = scene.outline.moved.get(&element).unwrap_or(&mark.lane);
+            assert_ne!(scene.lanes[usize::from(lane.0)].owner, LaneOwner::Faults, "{}: {mark:?}", built_in.name);
+        }
+    }
 }
 
 #[test]

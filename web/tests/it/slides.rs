@@ -195,7 +195,7 @@ fn a_question_dims_nothing() {
 
 #[test]
 fn a_presented_verdict_shows_the_demotion_or_the_refusal_that_it_names() {
-    for (slide, label) in [(7, "redis becomes a replica"), (11, "NOREPLICAS")] {
+    for (slide, label) in [(7, "becomes a replica"), (11, "NOREPLICAS")] {
         let text = text_of(&presented(&format!("lessons/10-sentinel-and-cluster/{slide}")).export_picture(None));
         assert!(text.contains(label), "{slide}: {text}");
     }

@@ -134,7 +134,7 @@ fn bar_key(scene: &Scene, bar: &Bar) -> Option<Key> {
         BarKind::Waiting | BarKind::Section | BarKind::Paused | BarKind::Crashed => client_of(scene, bar.lane),
         // Compare leases by holder, regardless of the server.
         BarKind::Lease => bar.client,
-        BarKind::Work | BarKind::Record | BarKind::Down | BarKind::Slow | BarKind::Partition | BarKind::ClockOffset => {
+        BarKind::Work | BarKind::Record | BarKind::Down | BarKind::Degraded | BarKind::ClockOffset => {
             return None;
         }
     };

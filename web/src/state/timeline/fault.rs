@@ -81,11 +81,11 @@ impl LoadedRun {
     }
 }
 
-/// A fault between two machines has a lane of its own.
+/// Of two machines, the timeline takes the one that sorts first for the victim.
 fn lane_of(kind: &FaultKind) -> LaneOwner {
-    match kind.machines()[..] {
-        [Machine::Client(client)] => LaneOwner::Client(client),
-        [Machine::Node(node)] => LaneOwner::Node(node),
+    match kind.machines().into_iter().min() {
+        Some(Machine::Client(client)) => LaneOwner::Client(client),
+        Some(Machine::Node(node)) => LaneOwner::Node(node),
         _ => LaneOwner::Faults,
     }
 }

@@ -6,7 +6,7 @@ use locklab_history::{EndReason, Event, EventKind, History};
 use locklab_i18n::{Text, tr};
 
 use super::builder::Builder;
-use super::{Element, Highlight, LaneOwner, MarkKind, Point, Prominence, Scene, Tone, fan, fault, fold, replication};
+use super::{Element, Highlight, LaneOwner, MarkKind, Point, Prominence, Scene, Tone, fan, fold, replication};
 use super::{meaning, messages, row_lock};
 use crate::highlight;
 
@@ -29,7 +29,6 @@ impl Builder<'_> {
             bar.until = end;
             bar.open = true;
         }
-        fault::assign_rows(&mut self.scene);
         self.scene.replications = replication::find(&self.scene, self.header);
         self.scene.row_locks = row_lock::find(&self.scene, self.history);
         for (index, meaning) in meaning::find(&self.scene, self.history) {

@@ -8,7 +8,7 @@ use locklab_i18n::{Text, tr};
 
 use super::builder::{BarKey, Builder};
 use super::lanes::lane_owner;
-use super::{BarKind, Element, LaneId, LaneOwner, MarkKind, Point, Prominence, Scene, Tone};
+use super::{BarKind, Element, LaneOwner, MarkKind, Point, Prominence, Tone};
 
 impl Builder<'_> {
     pub(super) fn on_fault(&mut self, point: Point, fault: &FaultEvent) -> Element {
@@ -98,26 +98,16 @@ fn bar_appearance(fault: ActiveFault, event: &FaultEvent, label: &Text) -> (Lane
         }
         (ActiveFault::Crashed(client), _) => (LaneOwner::Client(client), BarKind::Crashed, tr!("crashed")),
         (ActiveFault::Down(node), _) => (LaneOwner::Node(node), BarKind::Down, tr!("down")),
-        (ActiveFault::Partition(..), _) => (LaneOwner::Faults, BarKind::Partition, label.clone()),
-        // The machine keeps running under any other fault, so the bar goes on the fault lane instead of the machine's.
-        _ => (LaneOwner::Faults, BarKind::Slow, label.clone()),
+        _ => (victim(event), BarKind::Degraded, label.clone()),
     }
 }
 
-/// Assigns overlapping bars in the fault lane to separate rows.
-pub(super) fn assign_rows(scene: &mut Scene) {
-    const LAST_ROW: usize = 7;
-    // For each row, the end of its last bar.
-    let mut free_from: Vec<Point> = Vec::new();
-    for bar in scene.bars.iter_mut().filter(|bar| bar.lane == LaneId::FAULTS) {
-        let row = free_from.iter().position(|free| *free <= bar.from).unwrap_or(free_from.len()).min(LAST_ROW);
-        if row == free_from.len() {
-            free_from.push(bar.until);
-        }
-        free_from[row] = bar.until;
-        bar.row = row as u8;
-    }
-    scene.lanes[0].rows = free_from.len().max(1) as u8;
+/// Returns the machine on whose lane a fault is shown. Of the two sides of a partition, a client comes first.
+pub(super) fn victim(fault: &FaultEvent) -> LaneOwner {
+    lane_owner(match *fault {
+        FaultEvent::Partitioned { from, to, .. } | FaultEvent::Healed { from, to } => from.min(to),
+        _ => fault.machines().0,
+    })
 }
 
 #[cfg(test)]

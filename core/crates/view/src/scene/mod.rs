@@ -323,10 +323,8 @@ pub enum BarKind {
     Record,
     /// A server is down.
     Down,
-    /// Any other lasting fault, such as a slow server.
-    Slow,
-    /// Two machines cannot reach each other.
-    Partition,
+    /// A machine keeps running under a fault, such as a partition or slowness.
+    Degraded,
     /// A clock is offset from the true time.
     ClockOffset,
 }

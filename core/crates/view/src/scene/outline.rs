@@ -9,12 +9,13 @@ use locklab_checker::Property;
 use locklab_explain::names;
 use locklab_history::time::Rounded;
 use locklab_history::{
-    Access, ClientEvent, EventKind, FaultEvent, LockEvent, Machine, MessageFault, Mode, Outcome, Phase, Token,
+    Access, ClientEvent, EventKind, FaultEvent, LockEvent, MessageFault, Mode, Outcome, Phase, Token,
 };
 use locklab_i18n::{Text, tr};
 
 use super::builder::Builder;
 use super::command::CommandKind;
+use super::fault::victim;
 use super::lanes::lane_owner;
 use super::values::{self, Strip};
 use super::wording;
@@ -31,9 +32,9 @@ pub struct Outline {
     pub short_labels: BTreeMap<Element, Text>,
     /// What a command did, such as "renews", in place of its name and its reply.
     pub results: BTreeMap<Element, Text>,
-    /// The faults that are drawn on the lane of their machine instead of the fault lane.
+    /// For each fault, the lane of its victim, on which it is drawn instead of the fault lane.
     pub moved: BTreeMap<Element, LaneId>,
-    /// For each moved fault of a message, the lane at the other end of that message.
+    /// For each moved fault of a message or a link, the lane at its other end.
     pub peers: BTreeMap<Element, LaneId>,
     /// The first release that deletes another client's key. Its label always stands out.
     pub(crate) foreign_release: Option<Element>,
@@ -252,11 +253,14 @@ impl Builder<'_> {
                 let is_demotion = matches!(fault, FaultEvent::Demoted { .. });
                 let is_shown_by_bar = kind == MarkKind::Recovery && !is_demotion;
                 is_essential = !is_shown_by_bar && kind != MarkKind::Note;
-                let label = label_on_machine(fault, &mark.label);
-                if label.is_some() {
-                    outline.moved.insert(element, self.lane(lane_owner(fault.machines().0)));
+                if mark.lane == LaneId::FAULTS {
+                    outline.moved.insert(element, self.lane(victim(fault)));
                 }
-                label.or_else(|| self.label_on_fault_lane(fault))
+                if let FaultEvent::Partitioned { from, to, .. } = *fault {
+                    outline.peers.insert(element, self.lane(lane_owner(from.max(to))));
+                    outline.short_labels.insert(element, tr!("cut off"));
+                }
+                self.label_on_victim(fault)
             }
             (_, MarkKind::Entered) => {
                 outline.grants.extend(lease.map(|lease| (element, lease.lane)));
@@ -296,20 +300,22 @@ impl Builder<'_> {
         })
     }
 
-    fn label_on_fault_lane(&self, fault: &FaultEvent) -> Option<Text> {
-        match fault {
+    /// Returns the label of a fault on its victim's lane, if that is another than on the fault lane. It is empty if the
+    /// fault's bar has a label.
+    fn label_on_victim(&self, fault: &FaultEvent) -> Option<Text> {
+        Some(match fault {
+            FaultEvent::Paused { .. } | FaultEvent::Crashed { .. } | FaultEvent::Down { .. } => Text::default(),
+            FaultEvent::Promoted { .. } => tr!("becomes master"),
+            FaultEvent::Demoted { .. } => tr!("becomes a replica"),
+            FaultEvent::ClockJumped { by, .. } => tr!("clock {offset}", offset = names::clock_offset(*by)),
             FaultEvent::Partitioned { from, to, .. } => {
-                let name = names::machine(self.header, *from);
-                Some(tr!("{name} cut off from {peer}", name, peer = names::machine(self.header, *to)))
-            }
-            FaultEvent::Demoted { node, .. } => {
-                Some(tr!("{name} becomes a replica", name = names::machine(self.header, Machine::Node(*node))))
+                tr!("cut off from {peer}", peer = names::machine(self.header, *from.max(to)))
             }
             FaultEvent::Operator { command, .. } => {
-                Some(tr!("an operator runs {command}", command = CommandKind::new(self.header, command, None).label()))
+                tr!("an operator runs {command}", command = CommandKind::new(self.header, command, None).label())
             }
-            _ => None,
-        }
+            _ => return None,
+        })
     }
 
     /// Returns the label of a grant, and a shorter one.
@@ -353,20 +359,5 @@ impl Builder<'_> {
             }
             _ => None,
         }
-    }
-}
-
-/// Returns the label of a fault that moves to its machine's lane, or `None` if the fault stays on the fault lane.
-/// The label is empty if the fault already has a labelled bar on that machine's lane.
-fn label_on_machine(fault: &FaultEvent, label: &Text) -> Option<Text> {
-    match fault {
-        FaultEvent::Paused { .. } | FaultEvent::Crashed { .. } | FaultEvent::Down { .. } => Some(Text::default()),
-        FaultEvent::Promoted { .. } => Some(tr!("becomes master")),
-        FaultEvent::ClockJumped { by, .. } => Some(tr!("clock {offset}", offset = names::clock_offset(*by))),
-        FaultEvent::Resumed { .. }
-        | FaultEvent::Restarted { .. }
-        | FaultEvent::Up { .. }
-        | FaultEvent::ClockDrifted { .. } => Some(label.clone()),
-        _ => None,
     }
 }

@@ -42,8 +42,8 @@ impl<'s> Renderer<'s> {
         if is_empty || (in_section && self.dense) || !self.is_drawn(element) {
             return;
         }
-        // Adjacent bars that are too narrow to see are drawn as one.
-        let gap = if until - from < 2 { 3 } else { NEVER_MERGE };
+        // Adjacent bars that are too narrow to see are drawn as one, and so is a partition from several servers.
+        let gap = if until - from < 2 || bar.kind == BarKind::Degraded { 3 } else { NEVER_MERGE };
         if !self.is_visible(from, until) || self.is_merged(class(bar.kind), (bar.lane, bar.lane), until, gap) {
             return;
         }
@@ -82,7 +82,7 @@ impl<'s> Renderer<'s> {
                 self.time_left(bar, Rect { left: from, top, right: until, bottom: top + height });
                 self.rect(from, top, width, height, 2);
             }
-            BarKind::Partition | BarKind::Slow => self.rect(from, top, width, height, 1),
+            BarKind::Degraded => self.rect(from, bounds.top, width, bounds.bottom - bounds.top, 4),
             BarKind::Waiting => self.horizontal_line(from, until, top + height / 2),
             BarKind::ClockOffset => self.horizontal_line(from, until, bounds.bottom),
             BarKind::Work => self.horizontal_line(from + 2, (until - 2).max(from + 3), top + height - 2),
@@ -114,7 +114,7 @@ impl<'s> Renderer<'s> {
             BarKind::ClockOffset => (Priority::Low, "fault"),
             BarKind::Waiting => (Priority::Low, "plain"),
             // The fault's mark already has the same label.
-            BarKind::Partition | BarKind::Slow => return,
+            BarKind::Degraded => return,
         };
         // A dimmed label cannot be read on a bar that is not dimmed.
         self.is_future |= in_section && self.emphasis == Emphasis::Past;
@@ -188,9 +188,9 @@ fn label_row(bar: &Bar, bounds: LaneBounds) -> i64 {
 
 fn z_index(kind: BarKind) -> u8 {
     match kind {
-        BarKind::Waiting => 0,
+        BarKind::Degraded | BarKind::Waiting => 0,
         BarKind::Record | BarKind::Lease | BarKind::Section => 1,
-        BarKind::Paused | BarKind::Down | BarKind::Crashed | BarKind::Partition | BarKind::Slow => 2,
+        BarKind::Paused | BarKind::Down | BarKind::Crashed => 2,
         BarKind::Work | BarKind::ClockOffset => 3,
     }
 }
@@ -206,8 +206,7 @@ pub(super) fn class(kind: BarKind) -> &'static str {
         BarKind::Lease => "lease",
         BarKind::Record => "record",
         BarKind::Down => "down",
-        BarKind::Slow => "slow",
-        BarKind::Partition => "partition",
+        BarKind::Degraded => "degraded",
         BarKind::ClockOffset => "clock-offset",
     }
 }

@@ -168,7 +168,7 @@ fn lane_bounds(scene: &Scene, id: LaneId, top: i64, options: &Options, has_few_l
     let lane = &scene.lanes[usize::from(id.0)];
     let (above, bar_height, below) = heights(scene, id, options, has_few_lanes);
     let bars = top + above;
-    // Fault markers are above the thin bars that show how long the faults last.
+    // The fault lane has no bars, and its markers share the row of the labels.
     let middle = if lane.owner == LaneOwner::Faults { bars - 9 } else { bars + bar_height / 2 };
     // The markers of reads and writes sit on the upper edge of the values.
     let edge = if options.spacing == Spacing::Compact { middle } else { middle + 5 };
@@ -195,8 +195,8 @@ fn heights(scene: &Scene, id: LaneId, options: &Options, has_few_lanes: bool) ->
     let misses_key = scene.replications.iter().any(|key| key.is_lost && key.target == id);
     let has_leases = || scene.bars.iter().any(|bar| bar.lane == id && bar.kind == BarKind::Lease);
     match scene.lanes[usize::from(id.0)].owner {
-        LaneOwner::Faults if is_compact => (18, 3, 0),
-        LaneOwner::Faults => (20 + (labels - 1).max(0) * ROW_HEIGHT, 3, 1),
+        LaneOwner::Faults if is_compact => (18, 0, 0),
+        LaneOwner::Faults => (20 + (labels - 1).max(0) * ROW_HEIGHT, 0, 1),
         LaneOwner::Client(_) if is_compact => (18, 17, 3),
         LaneOwner::Client(_) if has_few_lanes || is_simple => (17, 22, 19),
         LaneOwner::Client(_) => (19, 20, 6),

@@ -101,7 +101,7 @@ fn legend_label(symbol: Symbol) -> Text {
         Symbol::Bar(BarKind::Crashed) => tr!("crashed"),
         Symbol::Bar(BarKind::ClockOffset) => tr!("clock offset"),
         // These bars have their own labels.
-        Symbol::Bar(BarKind::Work | BarKind::Slow | BarKind::Partition) => Text::default(),
+        Symbol::Bar(BarKind::Work | BarKind::Degraded) => Text::default(),
         Symbol::Result(ResultShape::Read) => tr!("read"),
         Symbol::Result(ResultShape::Write) => tr!("write"),
         Symbol::Result(ResultShape::Rejection | ResultShape::Rescue) => tr!("legend" => "rejected"),

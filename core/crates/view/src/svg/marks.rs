@@ -1,6 +1,6 @@
 //! Draws [`Mark`]s (instantaneous events) and [`Fold`](crate::Fold)s (collapsed repetitions).
 //!
-//! A *simple* timeline applies the scene's [`Outline`](crate::Outline), which moves some faults to their machine's
+//! A *simple* timeline applies the scene's [`Outline`](crate::Outline), which moves each fault to its victim's
 //! lane, and draws an entry into the critical section as a grant arrow.
 
 use std::collections::BTreeMap;
@@ -107,7 +107,9 @@ impl Renderer<'_> {
             return self.obstacles.add(Rect::around(x, top - 4, 4));
         }
         self.obstacles.add(Rect { left: x - 9, right: x + 9, ..Rect::around(x, y, 7) });
-        self.mark_label(mark, [label, self.short_label_of(element)], bounds, x);
+        // A fault that shares the label of another needs no short one either.
+        let short = if label.is_empty() { "" } else { self.short_label_of(element) };
+        self.mark_label(mark, [label, short], bounds, x);
     }
 
     /// Returns the y coordinate for the fault of a message: on that message, just outside the bars of the lane.
