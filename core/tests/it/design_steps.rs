@@ -144,3 +144,14 @@ fn a_counter_may_stay_in_redis_with_an_increment() {
     assert!(choice.code.programs[0].diff.english().contains("+ INCRBY"), "{}", text(&report));
     assert!(choice.notes.iter().any(|note| note.english().contains("data loss in Redis")), "{}", text(&report));
 }
+
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn the_second_step_starts_from_the_code_that_the_first_has_left() {
+    let counter = design("read, 1s, write", &["lock.kind=none ; resource.kind=ledger ; stored_in=redis"]);
+    let report = review(&counter.to_toml());
+    let [first, second] = &report.steps[..] else { panic!("{}", text(&report)) };
+    let [first_diff, second_diff] = [first, second].map(|step| step.code.programs[0].diff.english());
+    assert!(first_diff.contains("- GET") && second.is_written(), "{}", text(&report));
+    assert!(!second_diff.contains("GET") && !second_diff.contains("SELECT"), "{}", text(&report));
+}

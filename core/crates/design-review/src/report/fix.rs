@@ -100,13 +100,13 @@ impl DesignFix {
     }
 
     fn second(review: &Review, kind: StepKind, id: DesignId, follows_choice: bool) -> DesignFix {
-        let (mut base, mut edited) = (review.fixed().design.adopted(), &review.assessments[id]);
+        let (mut base, mut edited) = (&review.fixed().design, &review.assessments[id]);
         let is_safe = |it: &Assessment| review.verdict(it) == Verdict::Safe;
         let alone = review.second_step_alone.map(|id| &review.assessments[id]).filter(|it| is_safe(it));
         if let (StepKind::Alternative, Some(alone)) = (kind, alone) {
-            (base, edited) = (review.current().design.clone(), alone);
+            (base, edited) = (&review.current().design, alone);
         }
-        let advice = instructions(&base, &edited.design);
+        let advice = instructions(base, &edited.design);
         let summary = match kind {
             StepKind::Choice if follows_choice => tr!("Or {advice}", advice),
             StepKind::Choice => tr!("Your choice: {advice}", advice),
@@ -121,19 +121,19 @@ impl DesignFix {
                 .or_else(|| Some(tr!("Nothing is then repeated, but a fault can leave the work undone."))),
             StepKind::Fix | StepKind::Safety => alone.map(|_| tr!("This is enough by itself, without the fix above.")),
         };
-        let step = DesignFix::new(kind, summary, &base, &edited.design, review.verdict(edited));
+        let step = DesignFix::new(kind, summary, base, &edited.design, review.verdict(edited));
         DesignFix { reason: if follows_choice { Text::default() } else { remaining_harm(review) }, ..step }
             .noting([relation, exclusion(&review.searches[&Step::Safety].excluded)])
     }
 
     /// Offers to keep the data in Redis, if its loss there is the only harm that the tests have then found.
     fn in_redis(review: &Review) -> Option<DesignFix> {
-        let (base, kept) = (review.fixed().design.adopted(), &review.assessments[review.kept_in_redis?]);
+        let (base, kept) = (&review.fixed().design, &review.assessments[review.kept_in_redis?]);
         let mut risks = kept.risks(&review.criteria).into_iter().filter(|risk| risk.worst().lowers_verdict());
         let loss = risks.next().filter(|risk| risk.worst().is_loss_by_redis && risks.next().is_none())?;
-        let summary = tr!("Or keep the data in Redis, and {advice}", advice = instructions(&base, &kept.design));
+        let summary = tr!("Or keep the data in Redis, and {advice}", advice = instructions(base, &kept.design));
         let price = tr!("That is a smaller change, but {clause}.", clause = loss.clause(&kept.design));
-        Some(DesignFix::new(StepKind::Choice, summary, &base, &kept.design, Verdict::AtRisk).noting([Some(price)]))
+        Some(DesignFix::new(StepKind::Choice, summary, base, &kept.design, Verdict::AtRisk).noting([Some(price)]))
     }
 
     /// A longer minimum hold makes no job safe, but it needs no table. Its margins are measured.

@@ -44,8 +44,11 @@ impl Review {
         let fixed = &self.fixed().design;
         let keeps_protections =
             fixed.updated_resources().into_iter().zip(second.updated_resources()).all(|(old, new)| {
-                let protection = fixed.protection_of(old);
-                protection == Protection::NOTHING || protection == second.protection_of(new)
+                let (before, after) = (fixed.protection_of(old), second.protection_of(new));
+                // An atomic update stays one if its data leaves Redis.
+                before == Protection::NOTHING
+                    || before == after
+                    || (before, after) == (Protection::Script, Protection::Atomic)
             });
         fixed.edits.iter().filter(move |earlier| {
             (keeps_protections || !matches!(earlier, Edit::Guard(_)))

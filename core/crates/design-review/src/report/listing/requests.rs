@@ -8,6 +8,7 @@ use locklab_guards::{Dialect, Style};
 use locklab_history::{Access, ClientStep};
 use locklab_i18n::Text;
 use locklab_resource::{CellSpec, Exchange, Exit, KeyUse, Meaning, ResourceStore, Template};
+use locklab_scenario::EditKind;
 
 use super::client::Client;
 use super::line::{Action, Branch, Condition, Line, Lines};
@@ -144,7 +145,7 @@ impl<'a> Request<'a> {
             && !spec.guard.stores_tokens()
             && client.worker().on_write_rejected != Reaction::Continue
             && has_only_atomic_updates(client)
-            && !has_only_atomic_updates(client.counterpart())
+            && (!has_only_atomic_updates(client.counterpart()) || was_made_atomic(client))
             && steps[next].is_update()
             // Otherwise the read keeps an effect from being made for a request that is then refused.
             && effects_between.all(|effect| {
@@ -271,6 +272,12 @@ fn commit_needs(client: Client) -> Vec<CommitNeed> {
 fn has_only_atomic_updates(client: Client) -> bool {
     let mut updates = client.worker().steps.iter().filter(|step| step.is_update());
     updates.all(|update| matches!(update, ClientStep::Atomic { is_checked: true, .. }))
+}
+
+/// Returns whether an earlier step of the advice has brought the atomic updates that both sides have.
+fn was_made_atomic(client: Client) -> bool {
+    let mut edits = [client.side, client.other].into_iter().flat_map(|side| &side.design.edits);
+    edits.any(|edit| edit.kind() == EditKind::Atomic)
 }
 
 fn sql_requests(client: Client<'_>) -> impl Iterator<Item = Request<'_>> {
