@@ -119,7 +119,10 @@ impl CompareReport {
         sentences.extend(notes.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note));
         match &self.file {
             Some(file) => {
-                sentences.push(tr!("Tested on the clients of {name}, one fault per run.", name = file.name));
+                sentences.push(tr!(
+                    "Tested with the steps of {name}, other arrivals and amounts, and one fault per run.",
+                    name = file.name
+                ));
                 sentences.extend(file.notes.iter().cloned());
             }
             None => {
