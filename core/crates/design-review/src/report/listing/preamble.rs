@@ -174,7 +174,8 @@ fn key_meaning(client: Client) -> Text {
         .operation_template(&scenario.resources)
         .filter(|_| client.settings().names_operation_after_data(&scenario.resources));
     if let Some(template) = template {
-        return tr!("-- The key is made from the data's id alone: {template}.", template = template.to_string());
+        let key = client.key_name();
+        return tr!("-- {key} is made from the data's id alone: {template}.", key, template = template.to_string());
     }
     match client.job() {
         Some(job) if Usage::new(client.side, job).is_scheduled => {
