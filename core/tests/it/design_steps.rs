@@ -128,6 +128,7 @@ fn a_call_without_a_key_is_offered_a_claim_that_makes_it_safe() {
         let report = review(&scenario.to_toml());
         let choice = report.steps.last().unwrap();
         assert_eq!((choice.kind, &*choice.edits[0]), (StepKind::Choice, "claim"), "{}", text(&report));
+        assert!(!text(&report).contains("both change the status"), "{}", text(&report));
         // The design must also be safe as a file of its own.
         let claimed = system(&scenario).with([&Edit::Claim]).scenario.to_toml();
         assert_eq!(review(&claimed).diagnosis.verdict, Verdict::Safe, "{claimed}");

@@ -71,7 +71,10 @@ pub(super) fn lines(review: &Review) -> Vec<Text> {
 /// Names the harm that neither the first line nor a step has dealt with, and what helps against it.
 fn risks(review: &Review) -> Vec<Text> {
     let (advised, second) = (review.advised(), review.second_step());
-    if review.verdict(advised) == Verdict::Safe || second.is_some_and(|(kind, _)| kind == StepKind::Alternative) {
+    // Below a step that removes them, the risks would seem to be those of that step.
+    let is_cure =
+        |(kind, id)| kind == StepKind::Alternative || review.verdict(&review.assessments[id]) == Verdict::Safe;
+    if review.verdict(advised) == Verdict::Safe || second.is_some_and(is_cure) {
         return Vec::new();
     }
     let is_told = advised.design.edits.is_empty() || second.is_some();
