@@ -186,7 +186,7 @@ async fn cold_loads(page: &Page<'_>) -> anyhow::Result<Timings> {
     Ok(Timings { samples, cpu_time: sum / LOAD_SAMPLES as f64 })
 }
 
-/// Measures the search for a Redlock counterexample.
+/// Measures "Find a failure" for a Redlock.
 async fn searches(page: &Page<'_>) -> anyhow::Result<Timings> {
     page.paste(REDLOCK).await?;
     let title = Scenario::parse("redlock", REDLOCK).expect("valid scenario").title;
@@ -217,7 +217,7 @@ fn measure() -> anyhow::Result<()> {
         };
         record(tr!("first timeline after a cold load"), cold_loads(page).await?);
         record(tr!("edit to redrawn timeline"), timings(page, EDITS).await?);
-        record(tr!("counterexample search: five-node Redlock"), searches(page).await?);
+        record(tr!("Find a failure: five-node Redlock"), searches(page).await?);
         page.open("").await?;
         page.paste(LONG_RUN).await?;
         page.query(By::Css(".intro h2")).with_text("A busy lock").first().await?;
