@@ -324,7 +324,10 @@ impl Client {
         for (key, value) in keys.iter().zip(values) {
             match (key.rsplit_once(':').map_or("value", |(_, name)| name), value) {
                 ("<operation_id>" | "<run_id>", _) => self.has_found_key = value.is_some(),
-                (name, Some(value)) => _ = self.variables.insert(name.into(), value.clone()),
+                // Among several cells, a test names its cell, as in `bill.value`.
+                (name, Some(value)) => {
+                    self.variables.extend([name.into(), format!("{key}_{name}")].map(|it| (it, value.clone())))
+                }
                 (name, None) => _ = self.variables.remove(name),
             }
         }
@@ -346,7 +349,9 @@ impl Client {
     fn bind_word(&self, word: &str, world: &mut World) -> Result<String, Harm> {
         match word.split_once(':') {
             Some((sign @ ("" | "-"), name)) => Ok(format!("{sign}{}", self.placeholder(name, world)?)),
-            _ => Ok(word.replace("<operation_id>", &self.operation.id).replace("<run_id>", &self.operation.id)),
+            _ => Ok(word
+                .replace("<operation_id>", &self.operation.id)
+                .replace("<run_id>", &self.placeholder("run_id", world)?)),
         }
     }
 
@@ -364,6 +369,7 @@ impl Client {
             "parent_id" => "parent".into(),
             "lock_name" => "lock".into(),
             "owner_token" => format!("owner-{}", self.session),
+            "run_id" if world.has_run_per_item => cells[cell].clone(),
             "operation_id" | "run_id" => self.operation.id.clone(),
             "keep_seconds" => "3600".into(),
             "amount" => amount.abs().to_string(),

@@ -67,6 +67,14 @@ const INVOICE: &str = "
     client = [{ name = 'A', count = 2, steps = ['lock', 'read', '1s', 'write', 'call', 'unlock'], skip_if_done = true }]
     fault = [{ pause = 'A-1', at = 'A-1.read', for = '8s' }]";
 
+/// A loses its lock after it has seen that a bill is still open, and the provider accepts no idempotency key.
+const BILL: &str = "
+    title = 'A bill'
+    lock = { kind = 'token-lua', ttl = '5s' }
+    resource = { name = 'bill', kind = 'status', states = ['open', 'paid'] }
+    client = [{ name = 'A', count = 2, steps = ['lock', 'read', '1s', 'call', 'write to=paid', 'unlock'] }]
+    fault = [{ pause = 'A-1', at = 'A-1.read', for = '8s' }]";
+
 /// Two requests both see enough money.
 const OVERDRAFT: &str = "
     title = 'An overdraft'
@@ -93,7 +101,7 @@ fn listings_run_on_redis() {
 fn a_mistake_in_a_listing_is_noticed() {
     for store in [Store::Mysql, Store::Redis] {
         let (version, keys) = (guarded(Guard::Version, store), edited(REPEAT, store, &[], &[Edit::WriteKey]));
-        let mistakes = match store {
+        let mut mistakes = match store {
             Store::Redis => vec![
                 version.with_mistake("+ if {order}:version is missing: use 0\n", ""),
                 version.with_mistake(", 'KEEPTTL'", ""),
@@ -116,6 +124,7 @@ fn a_mistake_in_a_listing_is_noticed() {
                 locked("for-update", store).with_mistake(" FOR UPDATE", ""),
             ],
         };
+        mistakes.push(edited(BILL, store, &[], &[Edit::Claim]).with_mistake("the data's id alone", "the request's id"));
         let mut server = Server::start(store);
         for case in mistakes {
             println!("noticed: {}", case.verify(&mut server).expect_err("the mistake does harm"));
@@ -158,6 +167,7 @@ fn edited_cases(store: Store) -> Vec<Case> {
         edited(REPEAT, store, &["resource.kind=register", "A.steps=['atomic']"], &[Edit::WriteKey]),
         edited(REPEAT, store, &job, &[Edit::Claim]),
         edited(CRON, store, &[], &[Edit::Claim]),
+        edited(BILL, store, &[], &[Edit::Claim]),
         edited(CRON, store, &[], &[Edit::LookAgain]),
         edited(INVOICE, store, &[], &[Edit::CallKey]),
         guarded_job(Guard::UniqueKey, store),
@@ -170,6 +180,7 @@ fn edited_cases(store: Store) -> Vec<Case> {
         cases.push(renewed_row(store));
         cases.push(edited(PAUSE, store, &["wait=0s", "B.starts=6s"], &[Edit::switch_to("advisory-lock")]));
         cases.push(whole_transfer(store));
+        cases.push(edited(CRON, store, &[], &[Edit::switch_to("for-update"), Edit::Claim]));
     }
     cases
 }

@@ -18,6 +18,8 @@ pub struct World<'a> {
     pub forced: Option<(&'static str, &'static str)>,
     /// Whether an UPDATE in MySQL counts the rows that it finds, instead of those that it changes.
     pub counts_found_rows: bool,
+    /// Whether the listing says to make `run_id` from the id of the data, and not from that of a request.
+    pub has_run_per_item: bool,
     /// The session of the client that has the lock.
     pub holder: Option<usize>,
     /// The source of fencing tokens and timestamps.
@@ -44,6 +46,7 @@ impl<'a> World<'a> {
             has_autocommit: true,
             forced: None,
             counts_found_rows: false,
+            has_run_per_item: false,
             holder: None,
             clock: 0,
             calls: Vec::new(),
