@@ -7,7 +7,7 @@ use locklab_core::compare::Protection;
 use locklab_core::history::{Guard, Machine};
 use locklab_core::scenario::Scenario;
 use locklab_core::time::{Span, Time};
-use locklab_core::view::Element;
+use locklab_core::view::{Element, LaneOwner};
 use locklab_core::wire::ClientId;
 use locklab_web::{Action, Check, Edit, Grip, Item, NewFault, PointerTarget, Selection, State};
 
@@ -266,4 +266,10 @@ fn random_gestures_give_no_error_hide_no_fault_and_can_be_undone() {
         }
     }
     assert!(changes > MAIN_SCENARIOS.len() * GESTURES / 2, "only {changes} gestures changed anything");
+}
+
+#[test]
+fn the_handle_of_a_slow_third_party_is_on_the_lane_that_shows_it() {
+    let state = open("timeline").apply(Action::SelectScenario("expiry/slow-api"));
+    assert_eq!(state.loaded.placed_faults()[0].lane, LaneOwner::ThirdParty);
 }

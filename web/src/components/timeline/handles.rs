@@ -71,7 +71,7 @@ impl HandlesProperties {
             Some(until) => (left, self.x(until).min(scale.right()).max(left + MIN_WIDTH)),
             None => (left - MIN_WIDTH / 2, left + MIN_WIDTH / 2),
         };
-        // The run has no lane for a fault without an effect on the store or the third party.
+        // The picture leaves out the lane of a machine that nothing has reached.
         let Some((top, bottom)) = self.lane_of(fault.lane).or(self.lane_of(LaneOwner::Client(ClientId(0)))) else {
             return Html::default();
         };

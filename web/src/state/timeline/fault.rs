@@ -83,11 +83,7 @@ impl LoadedRun {
 
 /// Of two machines, the timeline takes the one that sorts first for the victim.
 fn lane_of(kind: &FaultKind) -> LaneOwner {
-    match kind.machines().into_iter().min() {
-        Some(Machine::Client(client)) => LaneOwner::Client(client),
-        Some(Machine::Node(node)) => LaneOwner::Node(node),
-        _ => LaneOwner::Faults,
-    }
+    kind.machines().into_iter().min().map_or(LaneOwner::Faults, LaneOwner::from)
 }
 
 /// Returns the name of a fault with its size, such as "A's pause: 15 s".

@@ -7,7 +7,6 @@ use locklab_history::{ActiveFault, FaultChange, FaultEvent, Machine, MessageFaul
 use locklab_i18n::{Text, tr};
 
 use super::builder::{BarKey, Builder};
-use super::lanes::lane_owner;
 use super::{BarKind, Element, LaneOwner, MarkKind, Point, Prominence, Tone};
 
 impl Builder<'_> {
@@ -81,12 +80,21 @@ impl Builder<'_> {
         let name = names::machine(self.header, machine);
         if offset_micros == 0 {
             let description = tr!("{name}'s clock is accurate", name);
-            return self.add_note(lane_owner(machine), point, Prominence::Low, description);
+            return self.add_note(LaneOwner::from(machine), point, Prominence::Low, description);
         }
         let offset = names::clock_offset(offset_micros);
         let description = tr!("{name}'s clock is off by {offset}", name, offset);
         let label = tr!("clock {offset}", offset);
-        self.open(BarKey::Clock(machine), lane_owner(machine), 0, BarKind::ClockOffset, None, point, label, description)
+        self.open(
+            BarKey::Clock(machine),
+            LaneOwner::from(machine),
+            0,
+            BarKind::ClockOffset,
+            None,
+            point,
+            label,
+            description,
+        )
     }
 }
 
@@ -104,7 +112,7 @@ fn bar_appearance(fault: ActiveFault, event: &FaultEvent, label: &Text) -> (Lane
 
 /// Returns the machine on whose lane a fault is shown. Of the two sides of a partition, a client comes first.
 pub(super) fn victim(fault: &FaultEvent) -> LaneOwner {
-    lane_owner(match *fault {
+    LaneOwner::from(match *fault {
         FaultEvent::Partitioned { from, to, .. } | FaultEvent::Healed { from, to } => from.min(to),
         _ => fault.machines().0,
     })

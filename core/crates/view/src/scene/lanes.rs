@@ -117,11 +117,13 @@ fn has_started(history: &History, worker: ClientId) -> bool {
     history.events.iter().any(|event| matches!(event.kind, EventKind::Client { client, .. } if client == worker))
 }
 
-pub(super) fn lane_owner(machine: Machine) -> LaneOwner {
-    match machine {
-        Machine::Client(client) => LaneOwner::Client(client),
-        Machine::Node(node) => LaneOwner::Node(node),
-        Machine::Resource => LaneOwner::Resource(0),
-        Machine::ThirdParty => LaneOwner::ThirdParty,
+impl From<Machine> for LaneOwner {
+    fn from(machine: Machine) -> LaneOwner {
+        match machine {
+            Machine::Client(client) => LaneOwner::Client(client),
+            Machine::Node(node) => LaneOwner::Node(node),
+            Machine::Resource => LaneOwner::Resource(0),
+            Machine::ThirdParty => LaneOwner::ThirdParty,
+        }
     }
 }

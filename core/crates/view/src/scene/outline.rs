@@ -16,7 +16,6 @@ use locklab_i18n::{Text, tr};
 use super::builder::Builder;
 use super::command::CommandKind;
 use super::fault::victim;
-use super::lanes::lane_owner;
 use super::values::{self, Strip};
 use super::wording;
 use super::{Bar, BarKind, Element, Exchange, ExchangeTarget, LaneId, LaneOwner, Mark, MarkKind, Point, Prominence};
@@ -257,7 +256,7 @@ impl Builder<'_> {
                     outline.moved.insert(element, self.lane(victim(fault)));
                 }
                 if let FaultEvent::Partitioned { from, to, .. } = *fault {
-                    outline.peers.insert(element, self.lane(lane_owner(from.max(to))));
+                    outline.peers.insert(element, self.lane(LaneOwner::from(from.max(to))));
                     outline.short_labels.insert(element, tr!("cut off"));
                 }
                 self.label_on_victim(fault)
