@@ -96,6 +96,11 @@ impl Protection {
         }
     }
 
+    /// Returns whether the store checks and changes the value in one step, in a database or in Redis.
+    pub fn is_atomic(self) -> bool {
+        matches!(self, Protection::Atomic | Protection::Script)
+    }
+
     /// Gives a resource the guard and the server that the protection needs.
     pub fn configure(self, resource: &mut ResourceSettings) {
         resource.guard = Some(self.guard());

@@ -79,7 +79,7 @@ impl Setup<'_> {
 
     /// Returns the steps of an operation, which depend on the protection: a conditional update needs no read.
     pub(super) fn steps(&self, work: Span, ownership: Ownership) -> Vec<ClientStep> {
-        let is_atomic = matches!(self.cell.mechanism.protection, Protection::Atomic | Protection::Script);
+        let is_atomic = self.cell.mechanism.protection.is_atomic();
         let steps = [
             Some(ClientStep::lock(0)),
             (!is_atomic).then_some(ClientStep::READ),

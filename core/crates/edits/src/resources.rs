@@ -127,7 +127,7 @@ impl Design {
         for resource in self.scenario.resources.iter_mut().filter(|resource| targets.contains(&&**resource)) {
             protection.configure(resource);
         }
-        if !matches!(protection, Protection::Atomic | Protection::Script) {
+        if !protection.is_atomic() {
             return;
         }
         for (client, original) in self.scenario.clients.iter_mut().zip(&old.scenario.clients) {

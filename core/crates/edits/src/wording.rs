@@ -334,9 +334,9 @@ fn same_lock(current: &Design, design: &Design) -> Text {
 }
 
 fn guard_edit(current: &Design, design: &Design, guard: Protection) -> Text {
-    let is_atomic = |protection| matches!(protection, Protection::Atomic | Protection::Script);
     let mut guarded = design.updated_resources();
-    guarded.retain(|it| design.protection_of(it) == guard || (is_atomic(guard) && is_atomic(design.protection_of(it))));
+    guarded
+        .retain(|it| design.protection_of(it) == guard || (guard.is_atomic() && design.protection_of(it).is_atomic()));
     let was_the_same = |new: &&ResourceSettings| {
         current
             .scenario
@@ -347,7 +347,7 @@ fn guard_edit(current: &Design, design: &Design, guard: Protection) -> Text {
     guarded.retain(|resource| !was_the_same(resource));
     let title = match guarded[..] {
         // A balance without a minimum has no condition to check.
-        [only] if is_atomic(guard) && only.kind.takes_amount() && only.bound_value().is_none() => {
+        [only] if guard.is_atomic() && only.kind.takes_amount() && only.bound_value().is_none() => {
             tr!("an atomic increment")
         }
         _ if guard.guard().rejects() == Rejects::RepeatedKeys => {
@@ -362,7 +362,7 @@ fn guard_edit(current: &Design, design: &Design, guard: Protection) -> Text {
     }
     match current.protection() {
         _ if design.scenario.resources.len() > 1 => tr!("use {guard} for {names}", guard = title, names),
-        Protection::NOTHING if !is_atomic(guard) => tr!("add {guard}", guard = title),
+        Protection::NOTHING if !guard.is_atomic() => tr!("add {guard}", guard = title),
         _ => tr!("use {guard}", guard = title),
     }
 }

@@ -46,9 +46,7 @@ impl Review {
             fixed.updated_resources().into_iter().zip(second.updated_resources()).all(|(old, new)| {
                 let (before, after) = (fixed.protection_of(old), second.protection_of(new));
                 // An atomic update stays one if its data leaves Redis.
-                before == Protection::NOTHING
-                    || before == after
-                    || (before, after) == (Protection::Script, Protection::Atomic)
+                before == Protection::NOTHING || before == after || (before.is_atomic() && after.is_atomic())
             });
         fixed.edits.iter().filter(move |earlier| {
             (keeps_protections || !matches!(earlier, Edit::Guard(_)))
