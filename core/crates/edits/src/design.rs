@@ -110,6 +110,11 @@ impl Design {
         self.steps().any(|step| is_claim(&step))
     }
 
+    /// Returns whether one of the edits is a claim, which can lose the job.
+    pub fn adds_claim(&self) -> bool {
+        self.edits.iter().any(|edit| matches!(edit, Edit::Claim))
+    }
+
     /// Returns whether a client leaves its key to expire. A watchdog would renew it for ever.
     pub(super) fn keeps_key(&self) -> bool {
         self.writers().any(|client| client.steps.iter().any(is_lock) && !client.steps.iter().any(is_unlock))

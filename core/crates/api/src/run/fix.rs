@@ -114,7 +114,6 @@ impl FailedRun {
 
     fn describe(&self, Fix { design, run, reach }: &Fix) -> Vec<Text> {
         let edits = wording::instructions(&self.design, design).capitalized();
-        let adds_claim = design.edits.iter().any(|edit| matches!(edit, Edit::Claim));
         let shortens_lease = design.edits.iter().any(|edit| matches!(edit, Edit::ShortLease(_)));
         let has_harm = run.report.harms(&run.history.header).iter().any(|harm| *harm != Harm::MissedRun);
         let repeats_work = design.is_job() && run.report.metrics.rejected_writes > 0;
@@ -136,7 +135,7 @@ impl FailedRun {
             shortens_lease.then(|| tr!("The price is that a long pause can outlast the shorter lease.")),
             (*reach == Reach::Rarer)
                 .then(|| tr!("This only makes the harm rarer: a much longer fault brings it back.")),
-            adds_claim.then(|| tr!("A crash can then lose the job, and somebody must clear its claim.")),
+            design.adds_claim().then(|| tr!("A crash can then lose the job, and somebody must clear its claim.")),
             self.is_live.then(|| tr!("The fix was simulated, not run live.")),
         ];
         sentences.into_iter().flatten().collect()

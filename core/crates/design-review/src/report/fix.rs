@@ -170,8 +170,9 @@ fn remaining_harm(review: &Review) -> Text {
 }
 
 fn claim_price(edited: &Design) -> Option<Text> {
-    let adds_claim = edited.edits.iter().any(|edit| matches!(edit, Edit::Claim));
-    adds_claim.then(|| tr!("It then never runs twice, but a crash loses that run, until somebody deletes its record."))
+    edited
+        .adds_claim()
+        .then(|| tr!("It then never runs twice, but a crash loses that run, until somebody deletes its record."))
 }
 
 /// Names a second problem that several edits remove together with the first.

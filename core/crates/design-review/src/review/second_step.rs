@@ -61,7 +61,6 @@ impl Review {
     /// A queue makes up for a call that comes last, or for a request that is given up, but not for a claim.
     fn trades_repeat_for_loss(&self, second: &Design) -> bool {
         let has_queue = second.writers().all(|client| client.redelivery.is_some());
-        let adds_claim = second.edits.iter().any(|edit| matches!(edit, Edit::Claim));
         let can_lose_work = second.edits.iter().any(|edit| match edit {
             Edit::CallLast => !has_queue,
             Edit::Reset(key) => !has_queue && key == "on_resource_timeout",
@@ -70,6 +69,6 @@ impl Review {
         let is_repeat = |failure: &Failure| {
             matches!(failure.harm, Harm::Damage(_)) && failure.trial.outcome.violated.contains(&Property::ExactlyOnce)
         };
-        adds_claim || (can_lose_work && self.fixed().failures(&self.criteria).iter().any(is_repeat))
+        second.adds_claim() || (can_lose_work && self.fixed().failures(&self.criteria).iter().any(is_repeat))
     }
 }
