@@ -128,9 +128,9 @@ impl Condition {
     /// Returns whether the review chooses how long a server is out of reach. A failover takes as long as it takes, and
     /// so does the election that stands for the crash of a consensus store.
     pub(super) fn has_own_outage(self, design: &Design) -> bool {
-        use FailureMode::{CrashMajority, CrashServer, Partition, PartitionSilent};
+        use FailureMode::{CrashDataLoss, CrashMajority, CrashServer, Partition, PartitionSilent};
         match self.mode() {
-            Some(CrashServer) => !design.topology().is_consensus(),
+            Some(CrashServer | CrashDataLoss) => !design.topology().is_consensus(),
             mode => matches!(mode, Some(CrashMajority | Partition | PartitionSilent)),
         }
     }
