@@ -3,6 +3,9 @@
 //! The stand-in can do all that the real lock can, under any number of faults of its service. A design that withstands
 //! it needs no search of those faults. Its other searches use the stand-in too, because leases, renewals and polls make
 //! most of the states.
+//!
+//! It says nothing about the missed run of a job, because no job runs if the lock turns everybody away. That depends on
+//! how long the real lock stays taken, and so has a search of its own.
 
 use locklab_checker::{Harm, Property};
 use locklab_edits::Design;
@@ -12,6 +15,7 @@ use locklab_scenario::{ClientSettings, ResourceStore, Topology};
 use locklab_simulator::FaultClass;
 
 use super::attack::Attack;
+use super::budget::STATES_IF_INCOMPLETE;
 use super::model_check::{Checked, IsStopped, ModelCheck};
 use super::test_bed::TestBed;
 use super::test_case::Premise;
@@ -45,9 +49,8 @@ impl TestBed {
         if (uses_tokens(design) && !self.has_tokens_like_a_counter()) || shares_server_with_data(design) {
             return false;
         }
-        // A fault multiplies the states by ten or more, so a larger stand-in would only precede the real searches. But
-        // those can judge a job differently, and its verdict must not depend on its size.
-        let max_states = if has_job(design) { max_states } else { max_states / 10 };
+        // A fault multiplies the states by ten or more, so a larger stand-in would only precede the real searches.
+        let max_states = max_states / 10;
         let lock = &design.lock.unreliable(Unreliability::Overlap, uses_tokens(design));
         let properties = &Vec::from_iter(Harm::properties().chain([Property::NoOutdatedRead]));
         let overlap =
@@ -71,22 +74,38 @@ impl TestBed {
             && lock.guarantees.fencing
             && matches!(lock.requires, ServerRequirement::ZooKeeper | ServerRequirement::Etcd)
             && !scenario.resources.iter().any(|it| it.guard_for(lock).checks_owner())
-            && !has_job(&self.design)
             && scenario.clients.iter().all(begins_with_only_acquire)
             && !self.workloads.iter().any(|workload| workload.has_fixed_arrivals)
     }
 }
 
 impl ModelCheck<'_> {
+    /// Like [`ModelCheck::run`], for a design that [withstands](TestBed::withstands_failure_of_lock) the failure of its
+    /// lock.
+    pub fn run_with_stand_in(self, is_stopped: IsStopped) -> Checked {
+        if !self.holds_if_lock_fails(is_stopped) {
+            return self.run(is_stopped);
+        }
+        let has_job = self.test_bed.design.scenario.resources.iter().any(|it| it.kind.has_shared_runs());
+        if !has_job || !self.properties.contains(&Property::NoMissedRun) {
+            return Checked::Confirmed;
+        }
+        // No search for a missed run is complete, because it ends at the first, which an endless fault may have caused.
+        let max_states = self.max_states.min(STATES_IF_INCOMPLETE);
+        match (ModelCheck { properties: &[Property::NoMissedRun], max_states, ..self }).run(is_stopped) {
+            Checked::Confirmed | Checked::CutShort => Checked::Confirmed,
+            refuted @ Checked::Refuted(_) => refuted,
+        }
+    }
+
     /// Returns whether the design withstands the attack while its lock fails in every way. The design must
-    /// [withstand](TestBed::withstands_failure_of_lock) the overlap of its holders.
-    pub fn holds_if_lock_fails(self, is_stopped: IsStopped) -> bool {
+    /// withstand the overlap of its holders.
+    fn holds_if_lock_fails(self, is_stopped: IsStopped) -> bool {
         let mut classes =
             self.attack.options(self.test_bed).into_iter().flat_map(|it| Vec::from_iter(it.budget.iter()));
         if classes.any(|(class, _)| FAULTS_OF_THE_LOCK.contains(&class)) {
             return true;
         }
-        // No design does its job if the lock turns everybody away. The runs with the real lock judge missed runs.
         let properties = &Vec::from_iter(self.properties.iter().copied().filter(|it| *it != Property::NoMissedRun));
         let lock = &worst_stand_in(&self.test_bed.design);
         matches!(ModelCheck { lock, properties, ..self }.run(is_stopped), Checked::Confirmed)
@@ -97,11 +116,6 @@ fn worst_stand_in(design: &Design) -> LockSpec {
     let reports_loss = design.lock.reports_loss(&design.scenario.lock.extra);
     let unreliability = if reports_loss { Unreliability::ReportedLoss } else { Unreliability::FailedCalls };
     design.lock.unreliable(unreliability, uses_tokens(design))
-}
-
-/// A search with a stand-in does not look for the missed run of a job.
-fn has_job(design: &Design) -> bool {
-    design.scenario.resources.iter().any(|resource| resource.kind.has_shared_runs())
 }
 
 fn uses_tokens(Design { lock, scenario, .. }: &Design) -> bool {

@@ -94,9 +94,6 @@ impl Review {
         let max_states = if assessment.is_too_large { limit.min(STATES_IF_INCOMPLETE) } else { limit };
         let check =
             ModelCheck { test_bed, lock: &test_bed.design.lock, attack, properties, failed_premises, max_states };
-        if assessment.can_use_stand_in() && check.holds_if_lock_fails(is_stopped) {
-            return Checked::Confirmed;
-        }
-        check.run(is_stopped)
+        if assessment.can_use_stand_in() { check.run_with_stand_in(is_stopped) } else { check.run(is_stopped) }
     }
 }

@@ -1,10 +1,12 @@
 //! Whether the data needs the lock, and attacks on the answer that it does not.
 
+use std::collections::BTreeSet;
+
 use locklab_core::api::RunSpec;
 use locklab_core::checker::{Harm, Property, check};
 use locklab_core::choices::Choices;
 use locklab_core::compare::FailureMode;
-use locklab_core::design_review::{DesignReport, DesignRequest, TestBed, review_design};
+use locklab_core::design_review::{Budget, DesignReport, DesignRequest, TestBed, review_design};
 use locklab_core::locks::Unreliability;
 use locklab_core::scenario::{Scenario, set};
 use locklab_core::search::{Arrivals, Search, SearchAnswer, SearchOptions};
@@ -144,6 +146,67 @@ fn a_crowd_that_uses_up_the_attempts_is_found_although_two_requests_need_no_lock
         ["A.count=1", "A.count=4 ; B.starts=0s"].map(|it| design(steps, &[VERSION, "write_attempts=2", it]));
     assert!(can_lose_lock(&design("lock, call, read, 1s, write, unlock", &[VERSION, "write_attempts=2"])));
     assert_eq!([&pair, &crowd].map(|it| report(it).current().is_flawed), [false, true]);
+}
+
+/// Returns a queue's consumer whose job survives any overlap, and so is searched with the stand-in.
+fn consumer(steps: &str, wait: &str, redelivery: &str) -> Scenario {
+    let text = format!(
+        "title = 'T'
+        lock = {{ kind = 'token-lua', ttl = '5s', wait = '{wait}' }}
+        third_party = {{ idempotency_key = true }}
+        resource = {{ kind = 'job', stored_in = 'postgresql', guard = 'unique-key' }}
+        client = [{{ name = 'A', steps = ['{}'], skip_if_done = true, redeliver_after = '{redelivery}' }}]",
+        steps.replace(", ", "','")
+    );
+    let scenario = Scenario::parse("consumer", &text).unwrap();
+    assert!(can_lose_lock(&scenario), "{text}");
+    scenario
+}
+
+const CONSUMERS: [&str; 2] =
+    ["lock, read, call, 1s, write, unlock", "lock, read, call, begin, 1s, write, commit, unlock"];
+
+/// The states for each fault that are too few for a stand-in, so that a review searches with the real lock.
+const TOO_FEW_FOR_A_STAND_IN: usize = 2_000;
+
+fn harms(scenario: &Scenario, only: &[FailureMode], states_per_fault: usize) -> BTreeSet<Harm> {
+    let request = DesignRequest {
+        only: only.iter().map(|mode| (*mode).into()).collect(),
+        budget: Budget { states_per_fault, ..Budget::default() },
+        ..DesignRequest::new(RunSpec::from(scenario))
+    };
+    review_design(&request).unwrap().current().cells.iter().flat_map(|cell| cell.harms.clone()).collect()
+}
+
+/// The worker restarts at once and gets the second delivery, so that the third also meets its own former lease.
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn a_missed_run_is_found_although_the_data_needs_no_lock() {
+    for steps in CONSUMERS {
+        let found = harms(&consumer(steps, "0s", "4s"), &[FailureMode::CrashHolding], 300_000);
+        assert_eq!(found, BTreeSet::from([Harm::MissedRun]), "{steps}");
+    }
+}
+
+#[test]
+fn a_server_that_has_lost_its_data_is_back_for_the_last_delivery() {
+    let design = consumer(CONSUMERS[0], "10s", "10s");
+    assert_eq!(harms(&design, &[FailureMode::CrashDataLoss], TOO_FEW_FOR_A_STAND_IN), BTreeSet::new());
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn a_job_gets_the_same_verdict_with_the_stand_in_as_with_its_real_lock() {
+    let mut outcomes = BTreeSet::new();
+    for (wait, redelivery) in [("0s", "4s"), ("0s", "10s"), ("3s", "2s"), ("10s", "4s")] {
+        let design = consumer(CONSUMERS[1], wait, redelivery);
+        let test_bed = TestBed::new(system(&design)).unwrap();
+        assert!(!test_bed.withstands_failure_of_lock(TOO_FEW_FOR_A_STAND_IN, &[], &mut |_| false));
+        let [real, stand_in] = [TOO_FEW_FOR_A_STAND_IN, 300_000].map(|states| harms(&design, &[], states));
+        assert_eq!(real, stand_in, "{}", design.to_toml());
+        outcomes.insert(real.is_empty());
+    }
+    assert_eq!(outcomes.len(), 2, "some must pass, and some fail");
 }
 
 #[test]
