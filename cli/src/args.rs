@@ -35,7 +35,7 @@ pub struct Cli {
 /// A subcommand and its arguments. The help lists them in the groups of `output::help::groups`.
 #[derive(Debug, Subcommand)]
 pub enum CliCommand {
-    /// Show a scenario's timeline, simulated or on a real Redis.
+    /// Run a scenario, simulated or on a real Redis.
     Run(run::RunArgs),
     /// Print a table of which lock survives which fault.
     Compare(compare::CompareArgs),

@@ -17,7 +17,7 @@
 //! # How a run is graded
 //!
 //! The [`Verdict`] of each property leads to one [`RunVerdict`], which is the only judgement of a run: its label, its
-//! color and its exit code, and what it counts for in a review, a comparison or the search for a fix. A caller may rank
+//! color and its exit code, and what it counts for in a review, a comparison or the test of a remedy. A caller may rank
 //! failures by their [`Harm`], but never excuses one. The [`Headline`] puts the verdict into words.
 
 mod accounting;
