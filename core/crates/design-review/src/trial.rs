@@ -11,7 +11,8 @@ use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
 use locklab_history::{EndReason, Machine};
 use locklab_i18n::Text;
-use locklab_scenario::{Fault, ResourceSettings, Scenario, YEAR};
+use locklab_locks::LockCategory;
+use locklab_scenario::{Fault, LockSettings, ResourceSettings, Scenario, YEAR};
 use locklab_simulator::{MAX_LONG_RUN_STEPS, Plan, Run, check_run, simulate, simulate_once};
 
 use super::crowd::Crowd;
@@ -61,6 +62,10 @@ impl Origin {
             Origin::File | Origin::Crowd(_) => None,
             Origin::Workload { premise, .. } => premise,
         }
+    }
+
+    fn is_search(self) -> bool {
+        matches!(self, Origin::Workload { staging: Staging::Search(_), .. })
     }
 
     pub(super) fn has_own_outage(self) -> bool {
@@ -239,9 +244,27 @@ impl Workload {
         if self.hosts.are_missed(&scenario, &outcome) {
             return self.run_to_end(design, self.hosts.added_to(scenario), choices, origin);
         }
+        let with_own_retry = with_own_retry(design, &scenario, &outcome).filter(|_| origin.is_search());
+        if let Some(run) = with_own_retry.and_then(|it| self.run_to_end(design, it, choices.clone(), origin)) {
+            return Some(run);
+        }
         (end != EndReason::EventLimit)
             .then_some((Trial { scenario, choices, outcome, origin }, TrialRun { history, report }))
     }
+}
+
+/// Returns the scenario with the design's own retry delay, if a longer one may be why its work was left undone.
+///
+/// A search polls so seldom that a wait of 35 s ends with the attempt at 20 s, and does not outlast a lease of 30 s.
+fn with_own_retry(design: &Design, scenario: &Scenario, outcome: &RunOutcome) -> Option<Scenario> {
+    let own = &design.scenario.lock;
+    let is_undone = |harm: &Harm| matches!(harm, Harm::MissedRun | Harm::HalfDone(_));
+    let can_give_up = scenario.clients.iter().any(|client| client.wait.is_some_and(|wait| wait > Span::ZERO));
+    let polls_less = scenario.lock.retry > own.retry && design.lock.category != LockCategory::Unreliable;
+    (can_give_up && polls_less && !outcome.harms.is_empty() && outcome.harms.iter().all(is_undone)).then(|| {
+        let lock = LockSettings { retry: own.retry, backoff: own.backoff, ..scenario.lock.clone() };
+        Scenario { lock, ..scenario.clone() }
+    })
 }
 
 /// Returns the time from the first client's start to the last one's.
