@@ -15,7 +15,7 @@ use locklab_scenario::{ClientSettings, ResourceStore, Topology};
 use locklab_simulator::FaultClass;
 
 use super::attack::Attack;
-use super::budget::STATES_IF_INCOMPLETE;
+use super::budget::STATES_FOR_MISSED_RUN;
 use super::model_check::{Checked, IsStopped, ModelCheck};
 use super::test_bed::TestBed;
 use super::test_case::Premise;
@@ -90,8 +90,7 @@ impl ModelCheck<'_> {
         if !has_job || !self.properties.contains(&Property::NoMissedRun) {
             return Checked::Confirmed;
         }
-        // No search for a missed run is complete, because it ends at the first, which an endless fault may have caused.
-        let max_states = self.max_states.min(STATES_IF_INCOMPLETE);
+        let max_states = self.max_states.min(STATES_FOR_MISSED_RUN);
         match (ModelCheck { properties: &[Property::NoMissedRun], max_states, ..self }).run(is_stopped) {
             Checked::Confirmed | Checked::CutShort => Checked::Confirmed,
             refuted @ Checked::Refuted(_) => refuted,

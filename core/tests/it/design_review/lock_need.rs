@@ -188,6 +188,14 @@ fn a_missed_run_is_found_although_the_data_needs_no_lock() {
     }
 }
 
+/// The third delivery comes 4.4 s after the crash. Its wait outlasts the lease only if it polls until the end.
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn a_run_is_not_missed_only_because_a_search_polls_less_often() {
+    let found = harms(&consumer(CONSUMERS[0], "900ms", "3500ms"), &[FailureMode::CrashHolding], 300_000);
+    assert_eq!(found, BTreeSet::new());
+}
+
 #[test]
 fn a_server_that_has_lost_its_data_is_back_for_the_last_delivery() {
     let design = consumer(CONSUMERS[0], "10s", "10s");
