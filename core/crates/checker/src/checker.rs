@@ -4,7 +4,7 @@ use std::hash::Hasher;
 
 use educe::Educe;
 use locklab_history::time::Time;
-use locklab_history::{ActiveFaults, EndReason, Event, EventKind, Header};
+use locklab_history::{ActiveFaults, EndReason, Event, EventKind, Header, OperationId};
 
 use super::accounting::Accountant;
 use super::coverage_tracker::CoverageTracker;
@@ -140,6 +140,11 @@ impl Checker {
         let mut monitor = monitor.clone();
         monitor.step(&self.state, &Event { at: self.state.now, kind: EventKind::End(end) });
         if self.monitor_status(property, &monitor) == MonitorStatus::Violated { first(&monitor) } else { None }
+    }
+
+    /// Returns whether a run of a job is known to have had an effect. Nothing that follows can make it a missed run.
+    pub fn has_taken_effect(&self, run: OperationId) -> bool {
+        self.accountant().is_some_and(|accountant| accountant.has_taken_effect(run))
     }
 
     /// Returns the run's coverage so far.

@@ -3,7 +3,7 @@
 use std::hash::Hasher;
 use std::sync::{Arc, OnceLock};
 
-use locklab_history::{EndReason, Event, Header};
+use locklab_history::{EndReason, Event, Header, OperationId};
 
 use super::activity::ActivityTracker;
 use super::journal::Journal;
@@ -70,6 +70,10 @@ impl Accountant {
     /// Returns whether something has happened that could violate `property`.
     pub fn is_exercised(&self, property: Property) -> bool {
         self.shared.journal.exercised.contains(&property)
+    }
+
+    pub fn has_taken_effect(&self, operation: OperationId) -> bool {
+        self.shared.journal.effects_of(operation).any(|(id, effect)| effect.was_applied() && !id.step.is_claim)
     }
 
     pub fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {

@@ -5,6 +5,7 @@
 //!
 //! An *order branch* runs the events of one [instant](locklab_history::time::Time) in another order.
 
+use locklab_checker::Property;
 use locklab_history::choices::ChoicePoint;
 use locklab_history::time::{Span, Time};
 use locklab_history::{EndReason, Event, EventKind};
@@ -90,7 +91,16 @@ impl Expander<'_> {
 
     /// Returns whether this run can no longer improve the result for any property.
     fn cannot_improve_any(&self, world: &CheckedWorld) -> bool {
-        self.lane.properties.iter().all(|result| self.cannot_improve(result, world))
+        let is_secured = |property| !self.search.options.needs_coverage && self.cannot_violate(property, world);
+        self.lane.properties.iter().all(|result| self.cannot_improve(result, world) || is_secured(result.property))
+    }
+
+    /// Returns whether the rest of this run is known to keep a property: no run of a job is left to be missed.
+    fn cannot_violate(&self, property: Property, world: &CheckedWorld) -> bool {
+        let series = self.lane.plan.clients.iter().map(|it| (it.worker.requests.series.first, it.worker.runs));
+        let jobs = series.filter(|(first, _)| first.job().is_some());
+        let mut runs = jobs.flat_map(|(first, runs)| (1..=runs).map(move |run| first.with_number(run)));
+        property == Property::NoMissedRun && runs.all(|run| world.sink().checker.has_taken_effect(run))
     }
 
     /// Explores all alternatives at the first of the given branch points.

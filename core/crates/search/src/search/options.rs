@@ -20,6 +20,8 @@ pub struct SearchOptions {
     pub arrivals: Arrivals,
     /// The reductions, which do not affect the answers.
     pub reductions: Reductions,
+    /// Whether to follow a run that can no longer violate a property. Only the search's coverage needs that.
+    pub needs_coverage: bool,
 }
 
 /// When the clients of a search start.
@@ -50,7 +52,8 @@ pub enum Reductions {
 impl SearchOptions {
     /// Creates the options for a search that injects up to `budget` and chooses every duration.
     pub fn with_budget(budget: FaultBudget, arrivals: Arrivals) -> SearchOptions {
-        SearchOptions { budget, durations: FaultDurations::default(), arrivals, reductions: Reductions::On }
+        let durations = FaultDurations::default();
+        SearchOptions { budget, durations, arrivals, reductions: Reductions::On, needs_coverage: true }
     }
 
     /// Returns whether the search chooses the start times. It does not if a client runs periodically by a skewed

@@ -338,3 +338,55 @@ fn the_comparison_catches_a_planted_unsound_reduction() {
         options.durations = options.durations.with(FaultClass::Pause, Span::from_secs(60));
     });
 }
+
+/// Steps of a job in which the first effect is the record, a call, a claim, or a write that may be rolled back.
+const JOB_STEPS: [&str; 4] = [
+    "'lock', 'read', '1s', 'write', 'unlock'",
+    "'lock', 'read', 'call', '1s', 'write', 'unlock'",
+    "'lock', 'claim', '1s', 'write', 'unlock'",
+    "'lock', 'begin', 'write', '1s', 'commit', 'unlock'",
+];
+
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn ending_a_run_once_its_jobs_are_done_hides_no_missed_run() {
+    let (mut full_states, mut short_states, mut violated, mut held) = (0, 0, 0, 0);
+    let faults = ["none", "crash=1", "crash-restart=1", "drop-request=1"];
+    for (steps, faults) in JOB_STEPS.iter().flat_map(|steps| faults.map(|faults| (steps, faults))) {
+        for (first, second) in [
+            ("", ""),
+            ("", "wait = '0s'"),
+            ("runs = 2", "wait = '0s'"),
+            ("runs = 2, every = '4s'", "runs = 2, every = '4s', wait = '0s'"),
+            ("operation = 'one'", "operation = 'other'"),
+            ("runs = 2, every = '4s', wait = '0s'", "operation = 'other', starts = '3500ms'"),
+            ("wait = '0s', redeliver_after = '2s'", "wait = '0s'"),
+        ] {
+            let [a, b] = [("A", first), ("B", second)].map(|(name, settings)| {
+                format!("[[client]]\nname = '{name}'\nsteps = [{steps}]\n{}\n", settings.replace(", ", "\n"))
+            });
+            let text = format!(
+                "title = 'T'\nlock = {{ kind = 'token-lua', ttl = '3s', retry = '2s', timeout = '2s' }}
+                resource = {{ kind = 'job', stored_in = 'postgresql' }}\n{a}{b}"
+            );
+            let scenario =
+                Scenario::parse("job", &text).unwrap_or_else(|it| panic!("{}", it.render(Language::English)));
+            let lock = scenario.lock.spec().expect("built-in lock");
+            let options = SearchOptions::with_budget(parse_budget(faults).expect("valid budget"), Arrivals::Scripted);
+            let [full, short] = [true, false].map(|needs_coverage| {
+                let options = SearchOptions { needs_coverage, ..options };
+                finish(
+                    Search::with_options(&scenario, &lock, options, &[Property::NoMissedRun]).expect("a valid search"),
+                )
+            });
+            assert_eq!(full.1, short.1, "{faults} in {text}");
+            (full_states, short_states) = (full_states + full.0, short_states + short.0);
+            violated += usize::from(matches!(full.1[0].1, Verdict::Violated(_)));
+            held += usize::from(full.1[0].1 == Verdict::Holds);
+        }
+    }
+    assert!(
+        short_states < full_states && violated > 0 && held > 0,
+        "{short_states} of {full_states}, {violated}, {held}"
+    );
+}
