@@ -30,6 +30,8 @@ pub struct Assessment {
     pub cut_short: Vec<Condition>,
     /// Whether one of them took so much of its budget that the others are likely to be cut short.
     pub(super) is_too_large: bool,
+    /// The same for the searches for a missed run, which say nothing about the size of those with a stand-in.
+    pub(super) is_too_large_for_missed_run: bool,
     /// See [`TestBed::withstands_failure_of_lock`]. `None` until that has been asked.
     pub(super) withstands_failure_of_lock: Option<bool>,
 }
@@ -44,6 +46,7 @@ impl Assessment {
             withstood: Vec::new(),
             cut_short: Vec::new(),
             is_too_large: false,
+            is_too_large_for_missed_run: false,
             withstands_failure_of_lock: None,
         }
     }

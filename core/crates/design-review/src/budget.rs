@@ -8,10 +8,6 @@ use serde::{Deserialize, Serialize};
 /// repeats, or another search of the same design has run out of states. It still finds the simple counterexamples.
 pub(super) const STATES_IF_INCOMPLETE: usize = 10_000;
 
-/// The limit on the states of a search for nothing but a missed run. None is complete, because it ends at the first
-/// such run, which an endless fault may have caused. Ordinary designs have that within a few hundred states, or never.
-pub(super) const STATES_FOR_MISSED_RUN: usize = 3_000;
-
 /// The steps that a search may take for each state of its limit. This ends one that mostly revisits states.
 const STEPS_PER_STATE: u64 = 10;
 

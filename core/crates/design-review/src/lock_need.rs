@@ -15,7 +15,6 @@ use locklab_scenario::{ClientSettings, ResourceStore, Topology};
 use locklab_simulator::FaultClass;
 
 use super::attack::Attack;
-use super::budget::STATES_FOR_MISSED_RUN;
 use super::model_check::{Checked, IsStopped, ModelCheck};
 use super::test_bed::TestBed;
 use super::test_case::Premise;
@@ -81,8 +80,8 @@ impl TestBed {
 
 impl ModelCheck<'_> {
     /// Like [`ModelCheck::run`], for a design that [withstands](TestBed::withstands_failure_of_lock) the failure of its
-    /// lock.
-    pub fn run_with_stand_in(self, is_stopped: IsStopped) -> Checked {
+    /// lock. The search for a missed run is further limited to `states_for_missed_run`.
+    pub fn run_with_stand_in(self, states_for_missed_run: usize, is_stopped: IsStopped) -> Checked {
         if !self.holds_if_lock_fails(is_stopped) {
             return self.run(is_stopped);
         }
@@ -90,10 +89,10 @@ impl ModelCheck<'_> {
         if !has_job || !self.properties.contains(&Property::NoMissedRun) {
             return Checked::Confirmed;
         }
-        let max_states = self.max_states.min(STATES_FOR_MISSED_RUN);
+        let max_states = self.max_states.min(states_for_missed_run);
         match (ModelCheck { properties: &[Property::NoMissedRun], max_states, ..self }).run(is_stopped) {
-            Checked::Confirmed | Checked::CutShort => Checked::Confirmed,
-            refuted @ Checked::Refuted(_) => refuted,
+            Checked::CutShort => Checked::NoDamage,
+            decided => decided,
         }
     }
 

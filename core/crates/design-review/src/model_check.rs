@@ -31,6 +31,8 @@ pub(super) enum Checked {
     Confirmed,
     /// None did, but a search reached its limit or could not decide.
     CutShort,
+    /// The search for damage is complete, and that for a job's missed run was cut short.
+    NoDamage,
     Refuted(Box<Trial>),
 }
 
@@ -67,7 +69,7 @@ impl ModelCheck<'_> {
             });
             match checked {
                 Checked::Confirmed => {}
-                Checked::CutShort => result = checked,
+                Checked::CutShort | Checked::NoDamage => result = checked,
                 Checked::Refuted(_) => return checked,
             }
         }
@@ -112,6 +114,7 @@ impl ModelCheck<'_> {
     }
 
     fn start(self, workload: &Workload, scenario: &Scenario, mut options: SearchOptions) -> Option<Search> {
+        options.needs_coverage = false;
         if workload.has_fixed_arrivals {
             options.arrivals = Arrivals::Scripted;
         }

@@ -91,9 +91,14 @@ impl Review {
         let properties = &assessment.open_properties(attack);
         let failed_premises = &assessment.failed_premises();
         let limit = self.scope.budget.states_per_fault;
-        let max_states = if assessment.is_too_large { limit.min(STATES_IF_INCOMPLETE) } else { limit };
+        let [max_states, for_missed_run] = [assessment.is_too_large, assessment.is_too_large_for_missed_run]
+            .map(|is_too_large| if is_too_large { limit.min(STATES_IF_INCOMPLETE) } else { limit });
         let check =
             ModelCheck { test_bed, lock: &test_bed.design.lock, attack, properties, failed_premises, max_states };
-        if assessment.can_use_stand_in() { check.run_with_stand_in(is_stopped) } else { check.run(is_stopped) }
+        if assessment.can_use_stand_in() {
+            check.run_with_stand_in(for_missed_run, is_stopped)
+        } else {
+            check.run(is_stopped)
+        }
     }
 }

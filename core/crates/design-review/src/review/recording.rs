@@ -27,8 +27,9 @@ impl Review {
                 // A fault multiplies the states by ten or more. The advice is not worth minutes of a hopeless search.
                 let is_large_advice =
                     id != DesignId::Current && attack == Attack::NoFault && effort.reaches(limit / 10);
-                assessment.is_too_large |=
-                    is_large_advice || (matches!(checked, Checked::CutShort) && effort.reaches(limit / 2));
+                let is_large = effort.reaches(limit / 2);
+                assessment.is_too_large |= is_large_advice || (is_large && matches!(checked, Checked::CutShort));
+                assessment.is_too_large_for_missed_run |= is_large && matches!(checked, Checked::NoDamage);
                 self.record_model_check(id, attack, checked);
             }
         }
@@ -37,7 +38,7 @@ impl Review {
     fn record_model_check(&mut self, id: DesignId, attack: Attack, checked: Checked) {
         let assessment = &mut self.assessments[id];
         match checked {
-            Checked::Confirmed => {}
+            Checked::Confirmed | Checked::NoDamage => {}
             Checked::Refuted(trial) if self.conditions.contains(&attack.condition_of(&trial)) => {
                 return self.finding_mut(id, attack.condition_of(&trial)).add_harmful(&trial);
             }
