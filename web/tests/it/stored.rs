@@ -1,83 +1,190 @@
-//! Opens the links, the browser storage and the lesson that a release has written. No `bless` rewrites these samples.
+//! Opens the links, the browser storage and the lesson that each release has written. No `bless` rewrites them.
+//!
+//! A sample has a `kind`, which names it, and under `opens` what the page showed when it was written.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use locklab_core::api::RunSpec;
 use locklab_core::i18n::Language;
 use locklab_core::replay::{ReplayCode, ScenarioRef};
-use locklab_web::{Action, Document, ImportAction, Panel, SavedSession, Stage, State, View};
+use locklab_web::{
+    Action, Check, Document, DocumentAction, Documents, ImportAction, LoadedRun, Panel, RunSource, SavedSession, Stage,
+    State, View,
+};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use crate::{open, with_run};
 
-/// The samples whose run has changed because a model was corrected, each with the correction.
-const CHANGED_RUNS: &[(&str, &str)] = &[("lessons/07-zookeeper", "a release after the expiry of the session succeeds")];
-
-fn links() -> impl Iterator<Item = Value> {
-    include_str!("../stored/links.jsonl").lines().map(|line| serde_json::from_str(line).unwrap())
+/// The samples of one release.
+struct Release {
+    commit: &'static str,
+    links: &'static str,
+    storage: &'static str,
+    /// The samples whose run has changed because a model or a built-in scenario was corrected, with the correction.
+    changed_runs: &'static [(&'static str, &'static str)],
 }
 
-/// Checks each field of `sample` against what the page has opened. None is a wording or a verdict of Locklab's.
-fn assert_opens(state: &State, sample: &Value) {
-    assert_eq!(state.error, None, "{}", sample["kind"]);
-    let spec = state.loaded.source.spec().expect("the run is simulated");
-    let own_text = (!spec.scenario.is_built_in()).then(|| spec.scenario.text());
-    let opened = json!({
-        "run": {
+const RELEASES: [Release; 2] = [
+    Release {
+        commit: "caefc466",
+        links: include_str!("../stored/links.jsonl"),
+        storage: include_str!("../stored/storage.json"),
+        changed_runs: &[("lessons/07-zookeeper", "a release after the expiry of the session succeeds")],
+    },
+    Release {
+        commit: "83f6ae26b",
+        links: include_str!("../stored/83f6ae26b/links.jsonl"),
+        storage: include_str!("../stored/83f6ae26b/storage.json"),
+        changed_runs: &[],
+    },
+];
+
+impl Release {
+    fn links(&self) -> impl Iterator<Item = Value> {
+        self.links.lines().map(|line| serde_json::from_str(line).unwrap())
+    }
+
+    fn storage(&self) -> Value {
+        serde_json::from_str(self.storage).unwrap()
+    }
+
+    /// Checks each field of `sample` against what the page has opened.
+    fn assert_opens(&self, state: &State, sample: &Value) {
+        let kind = sample["kind"].as_str().unwrap_or("storage");
+        let name = format!("{kind:?} from {}", self.commit);
+        assert_eq!(state.error, None, "{name}");
+        let is_corrected = self.changed_runs.iter().any(|(corrected, _)| *corrected == kind);
+        let mut has_changed = false;
+        for (field, expected) in sample["opens"].as_object().unwrap() {
+            let mut opened = shown(state, field);
+            if let Some(steps) = opened.get_mut("steps").filter(|_| is_corrected) {
+                has_changed |= *steps != expected["steps"];
+                steps.clone_from(&expected["steps"]);
+            }
+            assert_eq!(opened, *expected, "{field} of {name}");
+        }
+        assert_eq!(has_changed, is_corrected, "{name} is listed as changed, but has the same steps");
+    }
+}
+
+/// Returns one field of what the page shows. None is a wording or a verdict of Locklab's.
+fn shown(state: &State, field: &str) -> Value {
+    match field {
+        "run" => json!({
             "lock": state.loaded.lock,
             "steps": state.loaded.run().expect("the lock applies").history.steps_digest().short(),
             "with": state.compared.iter().map(|other| &other.lock).collect::<Vec<_>>(),
-        },
-        "at": state.cursor_moved.then_some(state.cursor.at),
-        "axis": format!("{:?}", state.axis),
-        "text": state.draft.as_ref().map(|draft| draft.text.as_str()).or(own_text.as_deref()),
-        "route": state.route(),
-        "design": state.work.as_ref().filter(|_| state.view == View::Design).map(|work| work.text()),
-    });
-    for (field, expected) in sample["opens"].as_object().unwrap() {
-        let mut expected = expected.clone();
-        if field == "run" && CHANGED_RUNS.iter().any(|(kind, _)| sample["kind"] == *kind) {
-            assert_ne!(opened[field]["steps"], expected["steps"], "{}", sample["kind"]);
-            expected["steps"] = opened[field]["steps"].clone();
+        }),
+        "at" => json!(state.cursor_moved.then_some(state.cursor.at)),
+        "axis" => json!(format!("{:?}", state.axis)),
+        "text" => {
+            let spec = state.loaded.source.spec().expect("the run is simulated");
+            let own_text = (!spec.scenario.is_built_in()).then(|| spec.scenario.text());
+            json!(state.draft.as_ref().map(|draft| draft.text.as_str()).or(own_text.as_deref()))
         }
-        assert_eq!(opened[field], expected, "{field} of {}", sample["kind"]);
+        "route" => json!(state.route()),
+        "design" => json!(state.work.as_ref().filter(|_| state.view == View::Design).map(|work| work.text())),
+        "document" => json!(state.shown_work().text()),
+        "has_errors" => json!(state.invalid_draft().is_some()),
+        "on_timeline" => design_of(&state.loaded),
+        "in_review" => design_of(&LoadedRun::new(&RunSource::Simulated(RunSpec::new(state.design_file()))).unwrap()),
+        _ => panic!("unknown field {field}"),
     }
+}
+
+fn design_of(loaded: &LoadedRun) -> Value {
+    json!({ "lock": loaded.lock, "check": loaded.check().map(Check::name), "lease": loaded.as_run.lock.ttl })
+}
+
+fn load<T: DeserializeOwned>(area: &Value, key: &str) -> T {
+    serde_json::from_str(area[key].as_str().unwrap()).unwrap()
+}
+
+/// Returns the page before its first action, with the documents that `browser::storage` reads from `local`.
+fn with_documents(local: &Value) -> State {
+    let keys = local.as_object().unwrap().keys();
+    let stored = keys.filter_map(|key| Some((key.strip_prefix("locklab.document.")?.to_owned(), load(local, key))));
+    let migrated = Document::migrate(local["locklab.work"].as_str(), local["locklab.shelf"].as_str()).unwrap();
+    State { documents: Documents::from_iter(stored.chain(migrated)).into(), ..State::new(Language::English) }
+}
+
+/// Returns the samples under `key`, which an earlier release does not have.
+fn samples<'a>(storage: &'a Value, key: &str) -> impl Iterator<Item = &'a Value> {
+    storage[key].as_array().into_iter().flatten()
 }
 
 #[test]
 fn a_stored_link_opens() {
-    links().for_each(|link| assert_opens(&open(link["fragment"].as_str().unwrap()), &link));
+    for release in RELEASES {
+        release.links().for_each(|link| release.assert_opens(&open(link["fragment"].as_str().unwrap()), &link));
+    }
 }
 
 #[test]
 fn a_stored_lesson_opens() {
     let file = ImportAction::File { name: "seats.md".into(), text: include_str!("../stored/seats.md").into() };
-    let link = links().find(|link| link["kind"] == "own lesson").unwrap();
-    assert_opens(&State::new(Language::English).apply(Action::Import(file)), &link);
+    let state = State::new(Language::English).apply(Action::Import(file));
+    for release in RELEASES {
+        release.assert_opens(&state, &release.links().find(|link| link["kind"] == "own lesson").unwrap());
+    }
 }
 
 #[test]
 fn the_browsers_storage_opens() {
-    fn load<T: DeserializeOwned>(area: &Value, key: &str) -> T {
-        serde_json::from_str(area[key].as_str().unwrap()).unwrap()
-    }
-    let sample: Value = serde_json::from_str(include_str!("../stored/storage.json")).unwrap();
-    let local = &sample["local"];
-    assert_eq!(load::<Language>(local, "locklab.language"), Language::Chinese);
-    assert_eq!(load::<BTreeSet<String>>(local, "locklab.solved"), ["v1", "v4"].map(String::from).into());
-    assert_eq!(load::<(String, Stage)>(local, "locklab.lesson"), ("v1".into(), Stage::Reveal));
+    for release in RELEASES {
+        let storage = release.storage();
+        let local = &storage["local"];
+        assert_eq!(load::<Language>(local, "locklab.language"), Language::Chinese);
+        assert_eq!(load::<BTreeSet<String>>(local, "locklab.solved"), ["v1", "v4"].map(String::from).into());
+        assert_eq!(load::<(String, Stage)>(local, "locklab.lesson"), ("v1".into(), Stage::Reveal));
+        if local.get("locklab.moves").is_some() {
+            for (level, moves) in load::<BTreeMap<String, String>>(local, "locklab.moves") {
+                let route = format!("game/{level}/{moves}");
+                assert_eq!(open(&route).route(), Some(route));
+            }
+        }
 
-    let documents = Document::migrate(local["locklab.work"].as_str(), local["locklab.shelf"].as_str()).unwrap();
+        let state = with_documents(local);
+        release.assert_opens(&state.apply(Action::Start(Some("timeline".into()), None, None)), &storage);
+        let session: SavedSession = load(&storage["session"], "locklab.session");
+        assert!(state.apply(Action::Start(Some("timeline".into()), None, Some(session))).projected.is_some());
+    }
+}
+
+#[test]
+fn a_stored_document_opens_with_its_choices() {
+    for release in RELEASES {
+        let storage = release.storage();
+        let state = with_documents(&storage["local"]);
+        for document in samples(&storage, "documents") {
+            let id = document["id"].as_str().unwrap().to_owned();
+            release.assert_opens(&state.apply(Action::Document(DocumentAction::Open(id))), document);
+        }
+    }
+}
+
+#[test]
+fn an_entry_of_the_browsers_history_opens_with_its_choices() {
+    for release in RELEASES {
+        let storage = release.storage();
+        let state = with_documents(&storage["local"]);
+        for entry in samples(&storage, "entries") {
+            let route = entry["fragment"].as_str().map(str::to_owned);
+            release.assert_opens(&state.apply(Action::Start(route, load(entry, "state"), None)), entry);
+        }
+    }
+}
+
+#[test]
+fn each_text_of_the_first_release_becomes_a_document() {
+    let local = &RELEASES[0].storage()["local"];
     let (work, shelf): (Value, Vec<Value>) = (load(local, "locklab.work"), load(local, "locklab.shelf"));
     let texts = shelf.iter().chain([&work]).map(|it| &it["text"]).chain([&work["before_choices"]["lock.kind"]]);
+    let documents = with_documents(local).documents;
     let migrated = BTreeSet::from_iter(documents.values().map(|document| document.text.as_str()));
     assert_eq!(migrated, texts.map(|text| text.as_str().unwrap()).collect());
     assert_eq!(Document::migrate(None, Some("[{")), None);
-
-    let state = State { documents: documents.into(), ..State::new(Language::English) };
-    assert_opens(&state.apply(Action::Start(Some("timeline".into()), None, None)), &sample);
-    let session: SavedSession = load(&sample["session"], "locklab.session");
-    assert!(state.apply(Action::Start(Some("timeline".into()), None, Some(session))).projected.is_some());
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Opens the replay codes and files that a release has written, which are in `tests/stored`.
+//! Opens the replay codes and files that each release has written, which are in `tests/stored`.
 //!
 //! No `bless` rewrites those samples. A test compares the scenario and the [steps](History::steps_digest), but no
 //! wording and no verdict. If an edit of a built-in scenario fails one, add its former text to `api::replay`.
@@ -10,8 +10,21 @@ use locklab_core::history::History;
 use locklab_core::scenario::parse_custom_lock;
 use locklab_core::{ReplayCode, find_lock};
 
-/// The samples whose run has changed because a model or a default was corrected, each with the correction.
-const CHANGED_RUNS: &[(&str, &str)] = &[
+/// The samples of one release.
+struct Release {
+    commit: &'static str,
+    folder: &'static str,
+    /// The samples whose run has changed because a model, a default or a built-in scenario was corrected, each with the
+    /// correction.
+    changed_runs: &'static [(&'static str, &'static str)],
+}
+
+const RELEASES: [Release; 2] = [
+    Release { commit: "caefc466", folder: "tests/stored", changed_runs: CHANGED_SINCE_CAEFC466 },
+    Release { commit: "83f6ae26b", folder: "tests/stored/83f6ae26b", changed_runs: &[] },
+];
+
+const CHANGED_SINCE_CAEFC466: &[(&str, &str)] = &[
     ("kubernetes/uncontended", "the leader renews as client-go v0.38.0 does"),
     ("kubernetes/contended", "the leader renews as client-go v0.38.0 does"),
     ("kubernetes/paused-leader", "the leader renews as client-go v0.38.0 does"),
@@ -57,9 +70,15 @@ const CHANGED_RUNS: &[(&str, &str)] = &[
     ("etcd/version-check", "an unanswered keep-alive is repeated"),
 ];
 
-#[expect(clippy::disallowed_methods, reason = "the samples are files, which only this test reads")]
-fn read(path: &str) -> String {
-    std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored").join(path)).unwrap()
+impl Release {
+    #[expect(clippy::disallowed_methods, reason = "the samples are files, which only this test reads")]
+    fn read(&self, path: &str) -> String {
+        std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(self.folder).join(path)).unwrap()
+    }
+
+    fn is_corrected(&self, sample: &str) -> bool {
+        self.changed_runs.iter().any(|(name, _)| *name == sample)
+    }
 }
 
 /// Returns the rows of a table, without its heading.
@@ -75,25 +94,25 @@ fn history(result: &RunResult) -> &History {
     &result.checked().expect("the lock applies").history
 }
 
-fn is_corrected(sample: &str) -> bool {
-    CHANGED_RUNS.iter().any(|(name, _)| *name == sample)
-}
-
 #[test]
 fn a_stored_code_opens_and_warns_only_if_its_run_has_changed() {
     let mut unexpected = Vec::new();
-    for [sample, scenario, lock, steps, code] in rows(&read("replay-codes.tsv")) {
-        let code = code.parse().unwrap();
-        let result = replay(&code);
-        assert_eq!((&*result.scenario, &*result.lock), (scenario, lock), "{sample}");
-        let Some(run) = result.checked() else {
-            assert!(is_corrected(sample), "{sample} no longer runs");
-            continue;
-        };
-        let (has_changed, warns) = (run.history.steps_digest().short() != steps, result.verify_replay(&code).is_some());
-        // A checksum from `caefc466` includes the lock's source, so a corrected lock warns even with the same steps.
-        if warns != is_corrected(sample) || (has_changed && !warns) {
-            unexpected.push(format!("{sample}: other steps: {has_changed}, warning: {warns}"));
+    for release in RELEASES {
+        for [sample, scenario, lock, steps, code] in rows(&release.read("replay-codes.tsv")) {
+            let (name, is_corrected) = (format!("{sample} from {}", release.commit), release.is_corrected(sample));
+            let code = code.parse().unwrap();
+            let result = replay(&code);
+            assert_eq!((&*result.scenario, &*result.lock), (scenario, lock), "{name}");
+            let Some(run) = result.checked() else {
+                assert!(is_corrected, "{name} no longer runs");
+                continue;
+            };
+            let has_changed = run.history.steps_digest().short() != steps;
+            let warns = result.verify_replay(&code).is_some();
+            // A checksum from `caefc466` covers the lock's source, so a corrected lock warns even with the same steps.
+            if warns != is_corrected || (has_changed && !warns) {
+                unexpected.push(format!("{name}: other steps: {has_changed}, warning: {warns}"));
+            }
         }
     }
     assert!(unexpected.is_empty(), "{unexpected:#?}");
@@ -102,17 +121,20 @@ fn a_stored_code_opens_and_warns_only_if_its_run_has_changed() {
 #[test]
 fn a_stored_file_has_the_same_steps() {
     let run = |source| history(&api::run(&RunSpec::new(source)).unwrap()).clone();
-    for [file, steps] in rows(&read("files.tsv")) {
-        let text = read(file);
-        let history = match file.split_once('/').unwrap().0 {
-            "histories" => History::from_jsonl(&text).unwrap(),
-            "scenarios" => run(ScenarioSource::new("stored", &text)),
-            _ => {
-                let lock = parse_custom_lock(file, "stored", &text).unwrap();
-                run(ScenarioSource::new("stored", &read("scenarios/orders.toml")).with_lock(&lock).unwrap())
-            }
-        };
-        assert_eq!(history.steps_digest().short() != steps, is_corrected(file), "{file}");
+    for release in RELEASES {
+        for [file, steps] in rows(&release.read("files.tsv")) {
+            let text = release.read(file);
+            let history = match file.split_once('/').unwrap().0 {
+                "histories" => History::from_jsonl(&text).unwrap(),
+                "scenarios" => run(ScenarioSource::new("stored", &text)),
+                _ => {
+                    let lock = parse_custom_lock(file, "stored", &text).unwrap();
+                    run(ScenarioSource::new("stored", &release.read("scenarios/orders.toml")).with_lock(&lock).unwrap())
+                }
+            };
+            let has_changed = history.steps_digest().short() != steps;
+            assert_eq!(has_changed, release.is_corrected(file), "{file} from {}", release.commit);
+        }
     }
 }
 
