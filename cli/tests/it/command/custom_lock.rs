@@ -34,7 +34,7 @@ fn replay_does_not_need_the_lock_file() {
 fn explore_finds_a_counterexample() {
     let result = locklab(&["explore", GC_PAUSE, "--lock", CUSTOM_LOCK, "--property", "no-foreign-release", "-v"]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(1), ""), "{}", result.stdout);
-    assert!(result.stdout.contains("DEL lock → 1; removes B's lock  ✗"), "{}", result.stdout);
+    assert!(result.stdout.contains("DEL lock → 1; removes B's lock"), "{}", result.stdout);
 }
 
 #[test]

@@ -142,7 +142,8 @@ impl Checker {
         if self.monitor_status(property, &monitor) == MonitorStatus::Violated { first(&monitor) } else { None }
     }
 
-    /// Returns whether a run of a job is known to have had an effect. Nothing that follows can make it a missed run.
+    /// Returns whether a run of a job or a message is known to have had an effect. Nothing that follows can make it a
+    /// missed run.
     pub fn has_taken_effect(&self, run: OperationId) -> bool {
         self.accountant().is_some_and(|accountant| accountant.has_taken_effect(run))
     }

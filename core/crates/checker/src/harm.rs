@@ -9,24 +9,27 @@ use serde::Serialize;
 
 use super::{Property, Report, RunVerdict, Violation, ViolationKind};
 
-/// One kind of harm, from worst to least.
+/// One kind of harm, from worst to least. Whatever ranks harms uses this order, and [`RunVerdict`] follows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Harm {
-    /// An effect was lost or repeated, a limit was exceeded, a refused operation made its call, or work overlapped.
+    /// An update was lost or repeated, a limit was exceeded, or a refused operation made its call.
     Damage(Target),
-    /// A client waits for a lock that will never be free.
-    Stuck,
     /// A lock has outlived its holder for good, or for two scheduled runs in a row.
     LeftBehind,
-    /// An operation lacks its effect on this target, although it has others or has been claimed.
+    /// A client waits for a lock that will never be free.
+    Stuck,
+    /// A job or a call was done twice, or work overlapped.
+    #[serde(rename = "damage")]
+    Repeat(Target),
+    /// Work that may be repeated was done more often than necessary, and no fault was needed for that.
+    Waste,
+    /// An operation lacks its effect on this target, although it has others, has been claimed or reports success.
     HalfDone(Target),
-    /// Nobody did a run of a job.
+    /// Nobody did a run of a job, or the work of a queue's message.
     MissedRun,
     /// A valid request failed, and no fault was needed for that.
     FailedRequest,
-    /// Work that may be repeated was done more often than necessary, and no fault was needed for that.
-    Waste,
     /// Nobody could get the lock.
     Unavailable,
     /// The lock broke, and the run shows nothing about the data.
@@ -49,7 +52,7 @@ impl Harm {
         Property::ALL.into_iter().filter(|property| Harm::of_property(*property, Target::Call).is_some())
     }
 
-    /// Returns the harm that a violation of `property` does to `target`, if it does any.
+    /// Returns the usual harm that a violation of `property` does to `target`, if it does any.
     pub fn of_property(property: Property, target: Target) -> Option<Harm> {
         match property {
             Property::NoDeadlock => Some(Harm::Stuck),
@@ -58,8 +61,35 @@ impl Harm {
             Property::AllOrNothing => Some(Harm::HalfDone(target)),
             Property::NoMissedRun => Some(Harm::MissedRun),
             Property::NoWastedWork => Some(Harm::Waste),
+            Property::NoOverlap => Some(Harm::Repeat(target)),
             _ => Property::INTEGRITY.contains(&property).then_some(Harm::Damage(target)),
         }
+    }
+
+    /// Returns the verdict of a run whose worst harm this is.
+    pub fn verdict(self) -> RunVerdict {
+        match self {
+            Harm::Damage(_) => RunVerdict::DataCorrupted,
+            Harm::LeftBehind | Harm::Stuck => RunVerdict::LockStuck,
+            Harm::Repeat(_) | Harm::Waste => RunVerdict::WorkRepeated,
+            Harm::HalfDone(_) | Harm::MissedRun | Harm::FailedRequest => RunVerdict::WorkNotDone,
+            Harm::Unavailable | Harm::LockFailure => RunVerdict::LockFailed,
+        }
+    }
+
+    /// Returns what has suffered, if this harm cannot be taken back: wrong data, or a repeat that was not allowed.
+    pub fn damaged(self) -> Option<Target> {
+        if let Harm::Damage(target) | Harm::Repeat(target) = self { Some(target) } else { None }
+    }
+
+    /// Returns whether anything was [damaged](Harm::damaged).
+    pub fn is_damage(self) -> bool {
+        self.damaged().is_some()
+    }
+
+    /// Returns whether it is damage, or a lock that stays taken. No later request puts that right.
+    pub fn is_lasting(self) -> bool {
+        self < Harm::Waste
     }
 
     /// Returns whether this is work that is not done, or not all of it.
@@ -72,6 +102,7 @@ impl Harm {
     pub fn is_like(self, other: Harm) -> bool {
         let is_blockage = |harm| matches!(harm, Harm::Stuck | Harm::LeftBehind);
         self == other
+            || (self.is_damage() && self.damaged() == other.damaged())
             || (is_blockage(self) && is_blockage(other))
             || (self.is_unfinished_work() && other.is_unfinished_work())
     }
@@ -86,7 +117,13 @@ impl Harm {
         if violation.kind == Some(ViolationKind::EndedByDatabase) || violation.is_excused_waste(header) {
             return None;
         }
-        Harm::of_property(violation.property, violation.cell.map_or(Target::Call, |cell| Target::of(cell, header)))
+        let target = violation.cell.map_or(Target::Call, |cell| Target::of(cell, header));
+        let is_call_or_job = violation.cell.is_none_or(|cell| header.resource_of(cell).kind.has_shared_runs());
+        match violation.property {
+            Property::ExactlyOnce if is_call_or_job => Some(Harm::Repeat(target)),
+            _ if violation.kind == Some(ViolationKind::RejectionIgnored) => Some(Harm::HalfDone(target)),
+            property => Harm::of_property(property, target),
+        }
     }
 }
 
@@ -122,6 +159,11 @@ impl Report {
 }
 
 impl Violation {
+    /// Returns a key by which violations sort from worst to least: by their harm, and those without one last.
+    pub fn rank(&self, header: &Header) -> impl Ord + use<> {
+        (Harm::of(self, header).unwrap_or(Harm::LockFailure), self.property.precedence())
+    }
+
     /// Returns whether this is harmless work that only a fault has repeated.
     pub(super) fn is_excused_waste(&self, header: &Header) -> bool {
         self.property == Property::NoWastedWork && header.wastes_only_with_faults

@@ -92,6 +92,7 @@ impl Violation {
     pub fn name(&self) -> Text {
         match (self.property, self.grant) {
             (Property::NoDeadlock, None) => tr!("deadlock"),
+            _ if self.is_lost_message() => tr!("violation" => "lost message"),
             (property, _) => property.violation(),
         }
     }
@@ -232,7 +233,7 @@ impl Property {
             Property::OneWinner => tr!("Only one transition changes a status."),
             Property::ExactlyOnce => tr!("No update or call of an operation takes effect twice."),
             Property::AllOrNothing => tr!("An operation has all of its effects or none."),
-            Property::NoMissedRun => tr!("Each scheduled run of a job takes effect."),
+            Property::NoMissedRun => tr!("Each scheduled run of a job, and each message of a queue, takes effect."),
             Property::NoWastedWork => tr!("Work that is safe to repeat is still done only once."),
             Property::Fairness => tr!("A waiting client is overtaken no more often than the lock allows."),
             Property::NoOverlap => tr!("Two runs of the same work never overlap, whatever locks they hold."),
@@ -242,7 +243,9 @@ impl Property {
             }
             Property::NoFailedRequest => tr!("No valid request fails, unless a fault makes it fail."),
             Property::NoOutdatedRead => {
-                tr!("No request calls or updates after another has changed a value that the first one only reads.")
+                tr!(
+                    "No request acts on a value that it only reads after another has changed it, and no cache entry ends older than its source."
+                )
             }
         }
     }

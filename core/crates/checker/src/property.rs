@@ -52,7 +52,7 @@ pub enum Property {
     ExactlyOnce,
     /// An operation has all of its effects or none.
     AllOrNothing,
-    /// Each scheduled run of a job takes effect.
+    /// Each scheduled run of a job, and each message of a queue, takes effect.
     NoMissedRun,
     /// Work that may be repeated is still done only once. A violation is waste, and damages nothing.
     NoWastedWork,
@@ -60,7 +60,8 @@ pub enum Property {
     Fairness,
     /// Two runs of the same work never overlap.
     NoOverlap,
-    /// No request acts on a cell that it only reads after another has changed it. A violation is not judged.
+    /// No request acts on a cell that it only reads after another has changed it, and no cache entry ends older than
+    /// its source. A violation is not judged.
     NoOutdatedRead,
     /// No call is made for an operation that a limit refuses.
     NoCallIfRefused,
@@ -212,12 +213,19 @@ impl Property {
                 header.resources.iter().any(|resource| Property::of_limit(resource) == Some(self))
             }
             Property::NoStaleWrite if header.has_only_work() => false,
-            Property::NoMissedRun => header.any_kind(ResourceKind::has_shared_runs),
+            Property::NoMissedRun => {
+                header.any_kind(ResourceKind::has_shared_runs)
+                    || header.clients.iter().any(|it| header.has_messages(it))
+            }
             Property::NoWastedWork => header.resources.iter().any(ResourceInfo::is_repeatable),
             Property::NoOverlap => {
                 header.resources.iter().any(|resource| resource.kind.forbids_overlap() && !resource.is_repeatable())
             }
-            Property::NoOutdatedRead => header.clients.iter().any(|client| !client.inputs.is_empty()),
+            Property::NoOutdatedRead => {
+                let may_copy =
+                    header.any_kind(ResourceKind::is_filled_on_miss) && header.any_kind(ResourceKind::is_durable);
+                may_copy || header.clients.iter().any(|client| !client.inputs.is_empty())
+            }
             Property::NoCallIfRefused => header.clients.iter().any(|client| header.has_refusable_call(client)),
             Property::NoLockLeftBehind if header.untracked().is_some() => false,
             Property::NoFailedRequest => true,
@@ -302,27 +310,28 @@ impl Property {
         }
     }
 
-    /// Returns the place of its violation when a report leads with the worst, which has rank 0.
-    pub fn rank(self) -> u8 {
+    /// Orders the violations that do the same [harm](crate::Harm), or none. A report leads with the lowest.
+    pub fn precedence(self) -> u8 {
         match self {
             Property::NoOversell | Property::NoOverdraft | Property::RowLimit | Property::OneWinner => 0,
             Property::ExactlyOnce | Property::NoCallIfRefused => 1,
-            Property::NoLostUpdate => 2,
-            Property::NoOverlap => 3,
-            Property::AllOrNothing => 4,
-            Property::NoLockLeftBehind => 5,
-            Property::NoMissedRun => 6,
-            Property::NoDeadlock => 7,
-            Property::NoFailedRequest => 8,
-            Property::NoWastedWork => 9,
-            Property::NoOutdatedRead => 10,
-            Property::MutualExclusion => 11,
-            Property::NoForeignRelease => 12,
-            Property::NoStaleWrite => 13,
-            Property::NoFalseSuccess | Property::Continuity | Property::FencingMonotonic => 14,
-            Property::NoOverrun => 15,
-            Property::NoLeak => 16,
-            Property::Progress | Property::Available | Property::Fairness => 17,
+            // Nothing else has their harms, or it comes first.
+            Property::NoLostUpdate
+            | Property::NoOverlap
+            | Property::AllOrNothing
+            | Property::NoLockLeftBehind
+            | Property::NoMissedRun
+            | Property::NoDeadlock
+            | Property::NoFailedRequest
+            | Property::NoWastedWork => 2,
+            Property::NoOutdatedRead => 3,
+            Property::MutualExclusion => 4,
+            Property::NoForeignRelease => 5,
+            Property::NoStaleWrite => 6,
+            Property::NoFalseSuccess | Property::Continuity | Property::FencingMonotonic => 7,
+            Property::NoOverrun => 8,
+            Property::NoLeak => 9,
+            Property::Progress | Property::Available | Property::Fairness => 10,
         }
     }
 }

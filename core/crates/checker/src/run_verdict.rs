@@ -19,9 +19,9 @@ pub enum RunVerdict {
     LockStuck,
     /// A job or a call ran twice, work was wasted also without a fault, or work that must run alone overlapped.
     WorkRepeated,
-    /// A request is half done or fails also without a fault, or a job was missed.
+    /// A request is half done or fails also without a fault, or a run of a job or a queue's message was missed.
     WorkNotDone,
-    /// Nobody could get the lock, or else it broke and the run shows nothing about the data, or a server misbehaved.
+    /// The lock broke or nobody could get it, and the run shows nothing about the data. Or a server misbehaved.
     LockFailed,
     /// A fault had no effect, a read was outdated, the run is undecided or untested, or a live run lagged.
     NotJudged,
@@ -32,17 +32,10 @@ pub enum RunVerdict {
 impl RunVerdict {
     /// Returns the verdict that `violation` calls for, or `None` if that depends on what became of the data.
     pub fn of_violation(violation: &Violation, header: &Header) -> Option<RunVerdict> {
-        let is_call_or_job = violation.cell.is_none_or(|cell| header.resource_of(cell).kind.has_shared_runs());
         Some(match (Harm::of(violation, header), violation.property) {
             _ if violation.is_excused_waste(header) => RunVerdict::NoDamage,
-            (_, Property::ExactlyOnce) if is_call_or_job => RunVerdict::WorkRepeated,
-            (_, Property::NoOverlap) | (Some(Harm::Waste), _) => RunVerdict::WorkRepeated,
-            (Some(Harm::Damage(_)), _) => RunVerdict::DataCorrupted,
-            (Some(Harm::Stuck | Harm::LeftBehind), _) => RunVerdict::LockStuck,
-            (Some(Harm::HalfDone(_) | Harm::MissedRun | Harm::FailedRequest), _) => RunVerdict::WorkNotDone,
-            (Some(Harm::Unavailable | Harm::LockFailure), _) | (None, Property::Progress | Property::Available) => {
-                RunVerdict::LockFailed
-            }
+            (Some(harm), _) => harm.verdict(),
+            (None, Property::Progress | Property::Available) => RunVerdict::LockFailed,
             (None, Property::NoOutdatedRead) => RunVerdict::NotJudged,
             (None, _) => return None,
         })
@@ -77,7 +70,8 @@ impl Report {
     pub fn verdict_of(&self, property: Property, header: &Header) -> Option<RunVerdict> {
         let otherwise = if self.data_survived { RunVerdict::NoDamage } else { RunVerdict::LockFailed };
         let violations = self.verdict(property).violations().iter();
-        violations.map(|violation| RunVerdict::of_violation(violation, header).unwrap_or(otherwise)).min()
+        let verdicts = violations.map(|violation| RunVerdict::of_violation(violation, header));
+        verdicts.map(|it| it.filter(|verdict| *verdict != RunVerdict::LockFailed).unwrap_or(otherwise)).min()
     }
 
     /// Returns the verdict for what went wrong, if anything did, without regard to what the run failed to test.
@@ -135,32 +129,35 @@ impl Report {
         let has_withstood_write = is_intact && self.coverage.has_reached(CoveragePoint::DataAtRisk);
         self.violated().any(|property| property != Property::NoWastedWork)
             && self.harms_of_violations(&history.header).is_empty()
-            && (has_withstood_write || self.has_outlived_lease_unharmed(history))
+            && (has_withstood_write || has_update(history) || self.has_no_data_to_lose(history))
+            && !matches!(self.data_outcome(history), DataOutcome::Unknown(_))
             && !was_cut_off_at_work(history)
     }
 
-    /// Returns whether all that went wrong with the lock is a lease that ran out or had two holders, and the run has
-    /// updated data and left it right.
-    fn has_outlived_lease_unharmed(&self, history: &History) -> bool {
-        let has_fault = history.events.iter().any(|event| matches!(event.kind, EventKind::Fault(_)));
+    /// Returns whether all that went wrong is that a fault ended a lease, or left one behind, during work that may be
+    /// repeated or skipped, or that hosts on a schedule do. The run shows all their ticks, and so any overlap.
+
+    fn has_no_data_to_lose(&self, history: &History) -> bool {
         let is_about_lease = |violation: &Violation| match violation.property {
             Property::MutualExclusion | Property::NoOverrun | Property::NoWastedWork | Property::NoOutdatedRead => true,
             // A fault has kept the grant from its holder until the lease was over, left it to run out, or ended it.
-            Property::NoFalseSuccess | Property::NoLeak | Property::Continuity => has_fault,
+            Property::NoFalseSuccess | Property::NoLeak | Property::Continuity => true,
             // An operator has ended it.
             Property::NoForeignRelease => violation.clients.len() == 1,
             _ => false,
         };
-        let has_update = history.events.iter().any(|event| match &event.kind {
-            EventKind::Effect(effect) => effect.access.is_effect() && effect.outcome.result().is_some(),
-            _ => false,
-        });
-        // Work that may be repeated or skipped has no data to get wrong.
-        let needs_none = has_fault && (history.header.is_all_repeatable() || self.accounting.acceptable_skips > 0);
-        self.violations.iter().all(is_about_lease)
-            && (has_update || needs_none)
-            && !matches!(self.data_outcome(history), DataOutcome::Unknown(_))
+        let header = &history.header;
+        (header.is_all_repeatable() || header.has_only_scheduled_work() || self.accounting.acceptable_skips > 0)
+            && history.events.iter().any(|event| matches!(event.kind, EventKind::Fault(_)))
+            && self.violations.iter().all(is_about_lease)
     }
+}
+
+fn has_update(history: &History) -> bool {
+    history.events.iter().any(|event| match &event.kind {
+        EventKind::Effect(effect) => effect.access.is_effect() && effect.outcome.result().is_some(),
+        _ => false,
+    })
 }
 
 /// Returns whether a limit ended the run while a client was in the critical section, and so could still have written.

@@ -9,7 +9,7 @@ use locklab_history::Header;
 use locklab_i18n::{Text, tr};
 use serde::{Deserialize, Serialize};
 
-use super::{Property, Report, Violation};
+use super::{Property, Report, Violation, ViolationKind};
 
 /// A violation of [`Property::NoOutdatedRead`], in the names of its run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,6 +32,8 @@ pub enum Action {
     Call,
     /// It wrote the cache entry with this name.
     Fill(String),
+    /// It was the last to write the cache entry with this name, which thus ends outdated.
+    Keep(String),
     /// It updated any other cell, which has this name.
     Update(String),
 }
@@ -47,6 +49,7 @@ impl OutdatedRead {
             reader: header.client_name(reader).to_owned(),
             action: match violation.effect?.step.cell {
                 None => Action::Call,
+                Some(cell) if violation.kind == Some(ViolationKind::OutdatedCopy) => Action::Keep(name(cell)),
                 Some(cell) if header.resource_of(cell).kind.is_filled_on_miss() => Action::Fill(name(cell)),
                 Some(cell) => Action::Update(name(cell)),
             },
@@ -65,6 +68,7 @@ impl OutdatedRead {
         let action = match &self.action {
             Action::Call => tr!("made its call"),
             Action::Fill(target) => tr!("filled {target}", target),
+            Action::Keep(target) => tr!("left {target}", target),
             Action::Update(target) => tr!("updated {target}", target),
         };
         tr!(
@@ -78,6 +82,12 @@ impl OutdatedRead {
 
     /// Says why that has no verdict, and what to do.
     pub fn hint(&self) -> Text {
+        if let Action::Keep(target) = &self.action {
+            return tr!(
+                "Locklab cannot tell whether the outdated entry matters. If not, delete the write of {target} from the steps.",
+                target
+            );
+        }
         tr!(
             "Locklab cannot tell whether the outdated value matters. If not, delete the read of {cell} from the steps.",
             cell = self.cell

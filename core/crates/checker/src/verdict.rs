@@ -117,6 +117,12 @@ pub enum ViolationKind {
     LostReply,
     /// A guard rejected the request.
     Rejected,
+    /// The store turned an update down, and its client went on as if it had not.
+    RejectionIgnored,
+    /// A queue's message ended without its effect.
+    LostMessage,
+    /// A cache entry ended older than the data from which it was computed.
+    OutdatedCopy,
     /// A server or the lock answered the request with an error.
     Error,
     /// The request got no answer in time.
@@ -166,6 +172,11 @@ impl Violation {
     /// Returns whether two runs of the same work overlapped, be that damage or waste.
     pub fn is_work_overlap(&self) -> bool {
         self.kind == Some(ViolationKind::Overlapped)
+    }
+
+    /// Returns whether a queue's message was lost.
+    pub fn is_lost_message(&self) -> bool {
+        self.kind == Some(ViolationKind::LostMessage)
     }
 
     /// Returns whether it is [calls](crate::ExcessCalls) that exceed a limit, and not updates.

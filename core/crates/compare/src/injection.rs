@@ -52,7 +52,7 @@ impl Baseline<'_> {
         let mut runs = Vec::new();
         let points = injection_points(&self.history, FAULTY_CLIENT);
         for point in &points {
-            if !is_relevant_point(failure_mode, point) || self.is_in_middle_of_long_work(point) {
+            if !is_relevant_point(failure_mode, point) || self.is_renewal_in_long_work(point) {
                 continue;
             }
             // A message fault needs a message in flight at this point. But a set is used if any of its faults can be
@@ -64,11 +64,11 @@ impl Baseline<'_> {
         runs
     }
 
-    /// Returns whether `point` is more than a TTL away from both ends of the work. Such points are skipped, because
-    /// they only repeat earlier renewals.
-    fn is_in_middle_of_long_work(&self, point: &InjectionPoint) -> bool {
+    /// Returns whether `point` is a renewal that is more than a TTL away from both ends of the work. Only such points
+    /// are skipped, because they repeat earlier ones.
+    fn is_renewal_in_long_work(&self, point: &InjectionPoint) -> bool {
         let (worked, ttl) = (point.time.since(Time::START + self.setup.first_start()), self.setup.ttl());
-        point.phase == ClientPhase::Holding && ttl < worked && worked + ttl < self.setup.workload.timing().work
+        point.is_renewal && ttl < worked && worked + ttl < self.setup.workload.timing().work
     }
 
     /// Returns the fault sets to try at each injection point.

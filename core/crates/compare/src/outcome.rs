@@ -1,12 +1,13 @@
 //! What one run adds to a cell: its [`RunVerdict`], and how the healthy client fared, which suffers no fault.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use locklab_checker::{CoveragePoint, Harm, OutdatedRead, Property, Report, RunVerdict};
+use locklab_checker::{CoveragePoint, DataOutcome, Harm, OutdatedRead, Property, Report, RunVerdict};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
 use locklab_history::{ClientEvent, Effect, Event, EventKind, FaultEvent, History, LockEvent, Outcome, Phase};
-use locklab_i18n::Text;
+use locklab_i18n::{Text, tr};
 
 use super::CellVerdict;
 
@@ -38,7 +39,7 @@ pub struct RunOutcome {
     pub harms: BTreeSet<Harm>,
     /// What the run did that cannot be judged.
     pub outdated_read: Option<Box<OutdatedRead>>,
-    /// Any other reason that a run without a failure is not judged.
+    /// Any other reason that a run is not judged, or that one in which only the lock failed leaves the data in doubt.
     pub undecided: Option<Text>,
     /// Whether nothing in the run could have gone wrong, as when its only client crashes before it gets the lock.
     pub is_empty: bool,
@@ -64,8 +65,20 @@ pub struct RunOutcome {
     pub last_release: Option<Time>,
     /// The violated properties.
     pub violated: Vec<Property>,
-    /// The number of injected faults that had no effect.
-    pub ineffective_faults: usize,
+    /// The index of each injected fault that had no effect.
+    pub ineffective_faults: Vec<usize>,
+}
+
+/// The place of a run among those of a cell. A worse run is greater. Only runs with the same [`Harm`], or none, get to
+/// the later fields.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Rank {
+    harm: Option<Reverse<Harm>>,
+    /// Whether a deadlock has no end.
+    is_for_good: bool,
+    is_unjudged: bool,
+    /// If a pass had a cost, whether that was a long wait rather than a rejection.
+    cost: Option<bool>,
 }
 
 impl RunOutcome {
@@ -76,7 +89,7 @@ impl RunOutcome {
             run_verdict: report.run_verdict,
             harms: report.harms(&history.header),
             outdated_read: report.outdated_read(&history.header).map(Box::new),
-            undecided: report.doubts().into_iter().next().filter(|_| report.run_verdict == RunVerdict::NotJudged),
+            undecided: doubt(history, report),
             is_empty: report.run_verdict == RunVerdict::NotJudged && report.is_untested(),
             contended: report.coverage.has_reached(CoveragePoint::Contention),
             overlapped: report.verdict(Property::MutualExclusion).is_violated(),
@@ -89,7 +102,7 @@ impl RunOutcome {
             last_update: None,
             last_release: None,
             violated: report.violated().collect(),
-            ineffective_faults: report.ineffective_faults.len(),
+            ineffective_faults: report.ineffective_faults.iter().map(|it| it.fault as usize - 1).collect(),
         };
         let mut waiting_since = None;
         history.events.iter().for_each(|event| outcome.observe(event, goal, &mut waiting_since));
@@ -117,7 +130,7 @@ impl RunOutcome {
     /// Returns the verdict that a cell would have with only this run.
     pub fn verdict(&self) -> CellVerdict {
         match self.harms.first() {
-            Some(Harm::Damage(_)) => CellVerdict::Corrupted,
+            Some(Harm::Damage(_) | Harm::Repeat(_)) => CellVerdict::Corrupted,
             Some(Harm::Stuck) if self.has_passing_deadlock => CellVerdict::Unavailable,
             Some(Harm::Stuck | Harm::LeftBehind) => CellVerdict::Stuck,
             Some(Harm::HalfDone(_) | Harm::MissedRun) => CellVerdict::HalfDone,
@@ -130,24 +143,19 @@ impl RunOutcome {
         }
     }
 
-    /// Returns a number that is higher for a worse run, and 0 for a safe one.
-    pub fn rank(&self) -> u8 {
-        match self.harms.first() {
-            Some(Harm::Damage(_)) => 9,
-            Some(Harm::Stuck) if self.has_passing_deadlock => 5,
-            Some(Harm::Stuck | Harm::LeftBehind) => 8,
-            Some(Harm::HalfDone(_) | Harm::MissedRun) => 7,
-            Some(Harm::FailedRequest | Harm::Waste) => 6,
-            Some(Harm::Unavailable) => 5,
-            Some(Harm::LockFailure) => 4,
-            None if self.run_verdict == RunVerdict::NotJudged => 3,
-            None => self.cost.as_ref().map_or(0, |cost| if *cost == CellVerdict::Rejected { 1 } else { 2 }),
+    /// Returns what a cell ranks its runs by.
+    pub fn rank(&self) -> Rank {
+        Rank {
+            harm: self.harms.first().copied().map(Reverse),
+            is_for_good: self.harms.contains(&Harm::Stuck) && !self.has_passing_deadlock,
+            is_unjudged: self.run_verdict == RunVerdict::NotJudged,
+            cost: self.cost.as_ref().filter(|_| self.harms.is_empty()).map(|cost| *cost == CellVerdict::Unavailable),
         }
     }
 
-    /// Returns whether the verdict is that the data was corrupted.
+    /// Returns whether the run did [damage](Harm::is_damage).
     pub fn is_corrupted(&self) -> bool {
-        self.verdict() == CellVerdict::Corrupted
+        self.harms.iter().any(|harm| harm.is_damage())
     }
 
     /// `waiting_since` is the start of the healthy client's current wait for the lock.
@@ -184,6 +192,16 @@ impl RunOutcome {
         self.rejected |= matches!(effect.outcome, Outcome::Rejected { .. });
         let is_accepted = matches!(effect.outcome, Outcome::Accepted(_) | Outcome::Repeated(_));
         self.completed |= is_accepted && (goal == Goal::AnyUpdate || effect.client == HEALTHY_CLIENT);
+    }
+}
+
+fn doubt(history: &History, report: &Report) -> Option<Text> {
+    match report.run_verdict {
+        RunVerdict::NotJudged => report.doubts().into_iter().next(),
+        RunVerdict::LockFailed if matches!(report.data_outcome(history), DataOutcome::Unknown(_)) => {
+            Some(tr!("the lock failed, and the run does not show what became of the data"))
+        }
+        _ => None,
     }
 }
 

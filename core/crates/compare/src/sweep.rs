@@ -8,7 +8,7 @@
 
 pub use crate::baseline::{Baseline, run_once};
 pub use crate::durations::LASTING;
-pub use crate::outcome::{FAULTY_CLIENT, Goal, HEALTHY_CLIENT, RunOutcome};
+pub use crate::outcome::{FAULTY_CLIENT, Goal, HEALTHY_CLIENT, Rank, RunOutcome};
 pub use crate::setup::{Rejection, Setup, SweptWorkload, Variant};
 pub use crate::tally::Tally;
 pub use crate::timing::{FIRST_START, LONG_WORK};

@@ -2,7 +2,7 @@
 
 use locklab_simulator::NotApplicable;
 
-use super::outcome::RunOutcome;
+use super::outcome::{Rank, RunOutcome};
 use super::setup::Rejection;
 use super::{CellResult, CellVerdict, Untested};
 
@@ -11,7 +11,7 @@ use super::{CellResult, CellVerdict, Untested};
 pub struct Tally {
     result: CellResult,
     /// The highest [`RunOutcome::rank`] so far.
-    worst: Option<u8>,
+    worst: Option<Rank>,
 }
 
 impl Tally {
@@ -21,14 +21,14 @@ impl Tally {
     /// an empty run, and a safe one whose clients never competed.
     pub fn add(&mut self, run: &RunOutcome, fault_count: usize) -> bool {
         let verdict = run.verdict();
-        let is_effective =
-            run.ineffective_faults == 0 || (run.ineffective_faults < fault_count && run.run_verdict.is_failure());
+        let missed = run.ineffective_faults.len();
+        let is_effective = missed == 0 || (missed < fault_count && run.run_verdict.is_failure());
         if !is_effective || run.is_empty || (verdict == CellVerdict::Safe && !run.contended) {
             return false;
         }
         let result = &mut self.result;
         result.runs += 1;
-        result.corrupted += u32::from(verdict == CellVerdict::Corrupted);
+        result.corrupted += u32::from(run.is_corrupted());
         result.half_done += u32::from(verdict == CellVerdict::HalfDone);
         result.unknown += u32::from(run.undecided.is_some());
         result.lock_failed += u32::from(verdict == CellVerdict::LockFailed);

@@ -41,6 +41,8 @@ pub(super) enum Attack {
     NoFault,
     /// The file's fault with this index, with its own length.
     Own(usize),
+    /// Hosts on a schedule start at any time.
+    LateStart,
     /// One fault of any length. See [`CLASSES`].
     Any(FaultClass, &'static [FailureMode]),
 }
@@ -53,6 +55,7 @@ impl Attack {
         [Attack::NoFault]
             .into_iter()
             .chain(own)
+            .chain([Attack::LateStart])
             .chain(CLASSES.map(|(class, modes)| Attack::Any(class, modes)))
             .collect()
     }
@@ -77,6 +80,7 @@ impl Attack {
         match self {
             Attack::NoFault => vec![Condition::NoFault],
             Attack::Own(_) => vec![Condition::WorstMoment],
+            Attack::LateStart => vec![Condition::LateStart],
             Attack::Any(_, modes) => modes.iter().copied().map(Condition::Mode).collect(),
         }
     }
@@ -85,7 +89,9 @@ impl Attack {
     pub fn options(self, test_bed: &TestBed) -> Option<SearchOptions> {
         let design = &test_bed.design;
         let (class, size) = match self {
-            Attack::NoFault => return Some(SearchOptions::with_budget(FaultBudget::default(), Arrivals::Free)),
+            Attack::NoFault | Attack::LateStart => {
+                return Some(SearchOptions::with_budget(FaultBudget::default(), Arrivals::Free));
+            }
             Attack::Own(index) => {
                 let fault = &design.scenario.faults[index];
                 (fault_class(fault, design.scenario.servers.is_durable(Some(&design.topology())))?, size(&fault.kind))
@@ -102,7 +108,7 @@ impl Attack {
 
     pub fn staging(self, scenario: &Scenario) -> Staging {
         Staging::Search(match self {
-            Attack::NoFault => None,
+            Attack::NoFault | Attack::LateStart => None,
             Attack::Own(_) => Some(Expected(scenario).timings()[0]),
             Attack::Any(_, modes) => Some(modes[0]),
         })

@@ -20,7 +20,8 @@ const UNITS: [Span; 4] = [Span::from_secs(3_600), Span::from_secs(60), Span::fro
 impl TestBed {
     /// Returns the run that a report shows for a failure.
     pub(super) fn example_of(&self, failure: &Failure) -> Trial {
-        centered(self, failure.condition, &self.minimized((*failure.trial).clone(), failure.harm))
+        let minimized = self.minimized((*failure.trial).clone(), failure.harm);
+        self.closest_to_file(centered(self, failure.condition, &minimized))
     }
 }
 
@@ -33,7 +34,7 @@ fn centered(design: &TestBed, condition: Condition, trial: &Trial) -> Trial {
     match condition {
         Condition::LateStart => with_round_lateness(design, &trial).unwrap_or(trial),
         // Any other start would be a second fault.
-        _ if design.design.is_scheduled_job() => trial,
+        _ if keeps_schedule(design, &trial) => trial,
         _ => with_rival_in_middle(design, &trial).unwrap_or(trial),
     }
 }
@@ -61,7 +62,8 @@ fn with_longer_faults(design: &TestBed, trial: &Trial) -> Option<Trial> {
     // A rival that has to arrive near the end of the fault must come later by as much.
     let mut with_later_rivals = longer.clone();
     with_later_rivals.scenario.clients.iter_mut().skip(1).for_each(|rival| rival.starts += added);
-    [longer, with_later_rivals].iter().find_map(|candidate| with_same_harm(design, candidate))
+    let candidates = [Some(longer), (!keeps_schedule(design, trial)).then_some(with_later_rivals)];
+    candidates.iter().flatten().find_map(|candidate| with_same_harm(design, candidate))
 }
 
 /// Repeats a trial with the last client's start halfway between the earliest and the latest that do the harm.
@@ -89,10 +91,11 @@ fn with_rival_in_middle(design: &TestBed, trial: &Trial) -> Option<Trial> {
 
 /// Runs a changed trial. Returns `None` if it then does other harm, or none.
 fn with_same_harm(design: &TestBed, changed: &Trial) -> Option<Trial> {
-    let (before, repeated) = (&changed.outcome, design.repeat(changed)?);
-    let after = &repeated.outcome;
-    (after.harms == before.harms && after.overlapped == before.overlapped && after.ineffective_faults == 0)
-        .then_some(repeated)
+    design.repeat(changed).filter(|repeated| repeated.is_like(changed))
+}
+
+fn keeps_schedule(design: &TestBed, trial: &Trial) -> bool {
+    design.workload_of(trial.origin).is_some_and(|workload| workload.ticks.is_some())
 }
 
 fn halfway(one: Time, other: Time) -> Time {

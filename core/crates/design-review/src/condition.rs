@@ -5,6 +5,8 @@ use locklab_edits::Design;
 use locklab_scenario::FaultType;
 use serde::{Deserialize, Serialize};
 
+use crate::schedule::has_schedule;
+
 /// The failure modes of a review, most instructive first. Those that change a client's steps or work time, such as
 /// `Reentry`, are left out, because a review takes both from the user's scenario.
 const FAILURE_MODES: [FailureMode; 20] = [
@@ -77,7 +79,7 @@ impl Condition {
         if !design.scenario.faults.is_empty() {
             conditions.extend([Condition::AsWritten, Condition::WorstMoment]);
         }
-        conditions.extend(design.is_scheduled_job().then_some(Condition::LateStart));
+        conditions.extend(has_schedule(design).then_some(Condition::LateStart));
         conditions.extend(FAILURE_MODES.map(Condition::Mode));
         conditions
     }
@@ -125,14 +127,19 @@ impl Condition {
         matches!(self, Condition::Mode(FailureMode::CrashHolding | FailureMode::CrashMidCall))
     }
 
-    /// Returns whether the review chooses how long a server is out of reach. A failover takes as long as it takes, and
-    /// so does the election that stands for the crash of a consensus store.
-    pub(super) fn has_own_outage(self, design: &Design) -> bool {
-        use FailureMode::{CrashDataLoss, CrashMajority, CrashServer, Partition, PartitionSilent};
+    /// Returns whether the review chooses how long the fault lasts. A failover takes as long as it takes, and so does
+    /// the election that stands for the crash of a consensus store.
+    pub(super) fn has_own_length(self, design: &Design) -> bool {
         match self.mode() {
-            Some(CrashServer | CrashDataLoss) => !design.topology().is_consensus(),
-            mode => matches!(mode, Some(CrashMajority | Partition | PartitionSilent)),
+            None | Some(FailureMode::Failover) => false,
+            Some(FailureMode::CrashServer | FailureMode::CrashDataLoss) => !design.topology().is_consensus(),
+            Some(_) => true,
         }
+    }
+
+    /// Returns whether a run in which only the lock fails [passes](crate::ConditionResult::lock_failure) this test.
+    pub(super) fn excuses_lock(self, design: &Design) -> bool {
+        self != Condition::NoFault && design.steps().any(|step| step.is_effect())
     }
 
     /// Returns whether the condition has no faults other than those in the user's scenario.

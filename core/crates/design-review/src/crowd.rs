@@ -32,8 +32,10 @@ impl Crowd {
     pub fn rushes(design: &Design) -> Vec<Crowd> {
         // Without a `wait`, a lock can still have a limit of its own.
         let mut clients = design.scenario.clients.iter();
-        let has_limit =
-            clients.any(|it| it.write_attempts.is_some() || (design.takes_lock() && it.wait != Some(Span::ZERO)));
+        let has_limit = clients.any(|it| {
+            it.write_attempts.is_some()
+                || (design.takes_lock() && (it.wait != Some(Span::ZERO) || it.redelivery.is_some()))
+        });
         // The clients of a scheduled job come when their clocks say so.
         let can_rush = has_limit && !design.is_scheduled_job();
         roles(design).iter().filter(|_| can_rush).map(|role| Crowd::Rush(role.id)).collect()
@@ -64,6 +66,19 @@ impl Crowd {
         let waits =
             lockers.iter().any(|it| it.client.wait != Some(Span::ZERO) || it.client.on_acquire_failure.is_retry());
         lockers.iter().filter(|_| is_long && waits).map(|role| Crowd::CrashInRush(role.id)).collect()
+    }
+
+    /// Returns the [long waits](Crowd::long_waits), and the crash of each kind of client that takes a lock and has a
+    /// queue, whose deliveries must outlast its lease.
+    pub fn crashes_in_rush(design: &Design) -> Vec<Crowd> {
+        let mut crowds = Crowd::long_waits(design);
+        let mut consumers = roles(design);
+        consumers
+            .retain(|role| role.client.redelivery.is_some() && design.scenario.keys_of(&role.client).next().is_some());
+        if crowds.is_empty() && design.takes_lock() {
+            crowds.extend(consumers.iter().map(|role| Crowd::CrashInRush(role.id)));
+        }
+        crowds
     }
 
     pub fn scenario(self, design: &Design) -> Scenario {

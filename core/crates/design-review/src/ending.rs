@@ -1,51 +1,94 @@
-//! Makes the faults that a review adds come to an end.
+//! Makes the faults that a review adds end before a queue's last delivery.
 //!
-//! No design finishes its work under a fault that lasts for ever, and no queue outlasts every outage. A run is never
-//! excused for that, so such a run must not be a test.
+//! No queue outlasts every fault, and a run is never excused for that. So a design with a queue passes only for faults
+//! up to a stated length, and a longer one counts only if it does worse than leave work undone.
+//!
+//! A crash has no length. If the lease of the dead holder outlasts the deliveries, the design itself is to blame.
 
 use std::collections::BTreeMap;
 
-use locklab_history::time::{Span, Time};
-use locklab_history::{ClientEvent, EventKind, History};
-use locklab_scenario::{Fault, FaultKind, Scenario};
+use locklab_application::{Redelivery, RedeliveryTiming};
+use locklab_compare::sweep::{FAULTY_CLIENT, RunOutcome};
+use locklab_edits::Design;
+use locklab_history::time::Span;
+use locklab_history::{ClientEvent, EventKind, History, MessageFault};
+use locklab_scenario::{Fault, FaultKind};
 
-/// The time from the end of an outage to the delivery that must find it over.
+use crate::crowd::Crowd;
+
+/// The time from the end of a fault to the delivery that must find it over.
 const MARGIN: Span = Span::from_millis(1);
 
-/// Shortens the outages among `faults` if a queue's last delivery came while they lasted, and returns whether it did.
-/// `history` is the run of `scenario` with these faults, which all begin together.
-///
-/// With three deliveries that are 10 s apart, an outage of 50 s from the first one on then lasts just under 20 s.
-pub(super) fn shorten_outages(faults: &mut [Fault], scenario: &Scenario, history: &History) -> bool {
-    let Some(start) = history.events.iter().find(|event| matches!(event.kind, EventKind::Fault(_))) else {
-        return false;
-    };
-    let Some(delivery) = last_deliveries(scenario, history).find(|delivery| *delivery > start.at + MARGIN) else {
-        return false;
-    };
-    let (longest, mut is_shortened) = (delivery.since(start.at) - MARGIN, false);
-    let outages = faults.iter_mut().map(|fault| &mut fault.kind).filter(|kind| is_outage(kind));
-    for length in outages.filter_map(FaultKind::duration_mut).filter(|length| **length > longest) {
-        (*length, is_shortened) = (longest, true);
-    }
-    is_shortened
-}
+/// The time for which the deliveries of a design's queues go on after a failure.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct DeliveryWindow(pub Span);
 
-fn is_outage(fault: &FaultKind) -> bool {
-    matches!(fault, FaultKind::Down { .. } | FaultKind::Partition { .. } | FaultKind::SilentPartition { .. })
-}
-
-/// Iterates over the times at which an operation starts with no delivery left.
-fn last_deliveries<'a>(scenario: &'a Scenario, history: &'a History) -> impl Iterator<Item = Time> + 'a {
-    let mut deliveries = BTreeMap::new();
-    history.events.iter().filter_map(move |event| {
-        let EventKind::Client { client, event: ClientEvent::Started { operation, .. } } = event.kind else {
+impl DeliveryWindow {
+    /// Measures the window of a design whose requests hold the lock for `hold`. There is none without a redelivery.
+    ///
+    /// Three deliveries that are 10 s apart give 20 s. If a message can use up one of them just by finding the lock
+    /// taken, they give 10 s.
+    pub(super) fn of(design: &Design, hold: Span) -> Option<DeliveryWindow> {
+        let queues = Vec::from_iter(design.writers().filter_map(|client| client.redelivery));
+        if queues.is_empty() {
             return None;
+        }
+        let window_after = |used: u32| {
+            let windows = queues.iter().map(|&Redelivery { timing, after, deliveries }| {
+                let window = Span(after.0.saturating_mul(deliveries.saturating_sub(used).into()));
+                // A visibility timeout counts from the start of a delivery, which may fail at its very end.
+                if timing == RedeliveryTiming::VisibilityTimeout { window - hold } else { window }
+            });
+            windows.min().filter(|window| *window > MARGIN)
         };
-        let worker = history.header.first_worker(client);
-        let queue = scenario.settings_of(worker).redelivery?;
-        let count = deliveries.entry((worker, operation)).or_insert(0);
-        *count += 1;
-        (*count == queue.deliveries).then_some(event.at)
-    })
+        let rush = design.simulate(&Crowd::Rush(FAULTY_CLIENT).scenario(design));
+        // A design that needs all deliveries without a fault gets no excuse for that.
+        let window = window_after(rush.map_or(1, |run| most_deliveries(&run))).or(window_after(1))?;
+        Some(DeliveryWindow(window.rounded_down()))
+    }
+
+    /// Returns the length of the longest fault that ends within the window.
+    pub fn longest_fault(self) -> Span {
+        self.0 - MARGIN
+    }
+
+    /// Returns `faults` at the longest length within the window, unless they have no length.
+    pub(super) fn filled_by(self, faults: &[Fault]) -> Option<Vec<Fault>> {
+        let mut faults = faults.to_vec();
+        let lengths = faults.iter_mut().filter_map(|fault| length_of(&mut fault.kind));
+        (lengths.map(|length| *length = self.longest_fault()).count() > 0).then_some(faults)
+    }
+
+    /// Shortens the `faults` that outlast the window if their `run` has only left work undone. Returns whether it did.
+    pub(super) fn shorten(self, faults: &mut [Fault], run: &RunOutcome) -> bool {
+        let is_undone = !run.harms.is_empty() && run.harms.iter().all(|harm| harm.is_unfinished_work());
+        let lengths = faults.iter_mut().filter_map(|fault| length_of(&mut fault.kind));
+        let too_long = lengths.filter(|length| is_undone && **length > self.longest_fault());
+        too_long.map(|length| *length = self.longest_fault()).count() > 0
+    }
+}
+
+/// Returns how long a fault holds a client up.
+fn length_of(fault: &mut FaultKind) -> Option<&mut Span> {
+    use FaultKind::{Down, Message, Partition, Pause, SilentPartition};
+    let holds_up = matches!(
+        fault,
+        Pause { .. }
+            | Down { .. }
+            | Partition { .. }
+            | SilentPartition { .. }
+            | Message { fault: MessageFault::Delayed(_), .. }
+    );
+    fault.duration_mut().filter(|_| holds_up)
+}
+
+/// Counts the deliveries of the operation that has had the most.
+fn most_deliveries(history: &History) -> u32 {
+    let mut deliveries = BTreeMap::new();
+    for event in &history.events {
+        if let EventKind::Client { client, event: ClientEvent::Started { operation, .. } } = event.kind {
+            *deliveries.entry((history.header.first_worker(client), operation)).or_insert(0) += 1;
+        }
+    }
+    deliveries.into_values().max().unwrap_or(1)
 }

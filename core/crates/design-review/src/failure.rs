@@ -51,20 +51,22 @@ impl Risk {
 
 impl Assessment {
     /// Returns the failures, first those that make the design broken. Among equals, one that is certain to happen in
-    /// the user's system comes first, then damage or a stuck lock, then the user's own run, and then the likelier
-    /// fault.
+    /// the user's system comes first, then a [lasting](Harm::is_lasting) harm or work that a queue was to get done,
+    /// then the user's own run, the likelier fault, and last the worse [`Harm`].
     pub(crate) fn failures(&self) -> Vec<Failure> {
         let on_redis = targets_on_redis(&self.design);
         let harms = self.findings.iter().flat_map(|finding| finding.harms.iter().map(|harm| (finding.condition, harm)));
         let mut failures = Vec::from_iter(harms.map(|(condition, (&harm, trial))| Failure {
             condition,
             harm,
-            is_loss_by_redis: matches!(harm, Harm::Damage(target) if on_redis.contains(&target))
+            is_loss_by_redis: harm.damaged().is_some_and(|target| on_redis.contains(&target))
                 && REDIS_FAILURES.map(Condition::Mode).contains(&condition),
             trial: trial.clone(),
         }));
+        let has_queue = self.design.writers().any(|client| client.redelivery.is_some());
         failures.sort_by_key(|Failure { condition, harm, is_loss_by_redis, trial }| {
-            let rank = (harm.is_of_lock_alone(), *is_loss_by_redis, *harm > Harm::LeftBehind);
+            let is_pressing = harm.is_lasting() || (has_queue && harm.is_unfinished_work());
+            let rank = (harm.is_of_lock_alone(), *is_loss_by_redis, !is_pressing);
             (!condition.is_expected(), rank, !trial.is_as_written(), condition.group(), *harm)
         });
         failures

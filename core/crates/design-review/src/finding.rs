@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use locklab_checker::{Harm, OutdatedRead};
-use locklab_compare::sweep::{Rejection, RunOutcome, Tally};
+use locklab_compare::sweep::{FAULTY_CLIENT, Rejection, RunOutcome, Tally};
 use locklab_compare::{CellResult, CellVerdict, Untested};
+use locklab_edits::Design;
+use locklab_scenario::{Fault, FaultKind};
 
 use super::condition::Condition;
 use super::test_case::Premise;
@@ -20,6 +22,12 @@ pub struct ConditionResult {
     pub result: CellResult,
     /// Each harm that was seen, with the first run that did it.
     pub harms: BTreeMap<Harm, Arc<Trial>>,
+    /// The worst failure of the lock alone, if that is not among the harms: it takes a fault, and the design updates
+    /// data, by which it is judged. This is the one failed run that fails no review.
+    pub lock_failure: Option<Harm>,
+    excuses_lock: bool,
+    /// Those of the file's faults that have taken effect, as if they all struck one client.
+    pub(super) effective_faults: Vec<FaultKind>,
     /// The first failure of a test with each premise. Such a test gives a proviso, and no verdict.
     pub(super) provisos: BTreeMap<Premise, Arc<Trial>>,
     /// The first run with an [outdated read](locklab_checker::OutdatedRead), which is not harm.
@@ -39,12 +47,15 @@ impl ConditionResult {
         !self.provisos.is_empty()
     }
 
-    pub(super) fn new(condition: Condition) -> ConditionResult {
+    pub(super) fn new(condition: Condition, design: &Design) -> ConditionResult {
         let (result, harms, worst_run, tally) = Default::default();
         ConditionResult {
             condition,
             result,
             harms,
+            lock_failure: None,
+            excuses_lock: condition.excuses_lock(design),
+            effective_faults: Vec::new(),
             provisos: BTreeMap::new(),
             unjudged_run: None,
             overlapping_run: None,
@@ -56,7 +67,7 @@ impl ConditionResult {
 
     /// Returns whether a run damaged the data or repeated a call.
     pub fn has_damage(&self) -> bool {
-        self.harms.keys().any(|harm| matches!(harm, Harm::Damage(_)))
+        self.harms.keys().any(|harm| harm.is_damage())
     }
 
     /// Returns whether a run did this harm.
@@ -69,14 +80,22 @@ impl ConditionResult {
         self.unjudged_run.as_ref()?.outcome.outdated_read.as_deref()
     }
 
-    /// Counts a run that had `fault_count` faults. It is kept, and `trial` is called, only if it shows something new.
-    pub(super) fn add(&mut self, outcome: &RunOutcome, origin: Origin, fault_count: usize, trial: impl Fn() -> Trial) {
-        if let Some(premise) = origin.premise().filter(|_| outcome.outdated_read.is_none() || !outcome.harms.is_empty())
-        {
-            if outcome.run_verdict.is_failure() {
+    /// Returns whether a run with this outcome fails the test.
+    pub(super) fn is_failed_by(&self, outcome: &RunOutcome) -> bool {
+        outcome.harms.iter().any(|harm| !(self.excuses_lock && harm.is_of_lock_alone()))
+    }
+
+    /// Counts a run that had these `faults`. It is kept, and `trial` is called, only if it shows something new.
+    pub(super) fn add(&mut self, outcome: &RunOutcome, origin: Origin, faults: &[Fault], trial: impl Fn() -> Trial) {
+        let has_failed = self.is_failed_by(outcome);
+        if let Some(premise) = origin.premise().filter(|_| outcome.outdated_read.is_none() || has_failed) {
+            if has_failed {
                 self.provisos.entry(premise).or_insert_with(|| Arc::new(trial()));
             }
             return;
+        }
+        if self.condition.is_expected() && !outcome.is_empty {
+            self.note_effective(faults, outcome);
         }
         if outcome.outdated_read.is_some() {
             self.unjudged_run.get_or_insert_with(|| Arc::new(trial()));
@@ -85,18 +104,30 @@ impl ConditionResult {
         {
             self.overlapping_run = Some(Arc::new(trial()));
         }
-        if !self.tally.add(outcome, fault_count) {
+        if !self.tally.add(outcome, faults.len()) {
             return;
         }
         self.result = self.tally.finish().expect("a run was counted");
         let is_worst = self.worst_run.as_ref().is_none_or(|worst| is_worse(outcome, &worst.outcome));
-        if is_worst || outcome.harms.iter().any(|harm| !self.has(*harm)) {
+        if !has_failed {
+            self.lock_failure = outcome.harms.iter().copied().chain(self.lock_failure).min();
+        }
+        if is_worst || (has_failed && outcome.harms.iter().any(|harm| !self.has(*harm))) {
             let trial = Arc::new(trial());
-            for harm in &outcome.harms {
+            for harm in outcome.harms.iter().filter(|_| has_failed) {
                 self.harms.entry(*harm).or_insert_with(|| trial.clone());
             }
             if is_worst {
                 self.worst_run = Some(trial);
+            }
+        }
+    }
+
+    fn note_effective(&mut self, faults: &[Fault], outcome: &RunOutcome) {
+        let effective = faults.iter().enumerate().filter(|(index, _)| !outcome.ineffective_faults.contains(index));
+        for kind in effective.map(|(_, fault)| fault.kind.with_client(FAULTY_CLIENT)) {
+            if !self.effective_faults.contains(&kind) {
+                self.effective_faults.push(kind);
             }
         }
     }
@@ -106,7 +137,7 @@ impl ConditionResult {
         let is_first_unjudged = trial.outcome.outdated_read.is_some() && self.unjudged_run.is_none();
         let is_new = trial.origin.premise().is_some() || trial.outcome.harms.iter().any(|harm| !self.has(*harm));
         if is_first_unjudged || is_new {
-            self.add(&trial.outcome, trial.origin, trial.scenario.faults.len(), || trial.clone());
+            self.add(&trial.outcome, trial.origin, &trial.scenario.faults, || trial.clone());
         }
     }
 
@@ -138,9 +169,8 @@ impl ConditionResult {
     }
 }
 
-/// Runs rank by verdict, then by a rejected write and by the longest wait. The first that corrupts data is
-/// never replaced.
+/// Of runs with the same rank, one with a rejected write or a longer wait is worse, unless they do damage.
 fn is_worse(run: &RunOutcome, worst: &RunOutcome) -> bool {
-    let rank = |run: &RunOutcome| (run.rank(), run.rejected, run.longest_wait);
-    !worst.is_corrupted() && rank(run) > rank(worst)
+    let cost = |run: &RunOutcome| (!run.is_corrupted()).then_some((run.rejected, run.longest_wait));
+    (run.rank(), cost(run)) > (worst.rank(), cost(worst))
 }

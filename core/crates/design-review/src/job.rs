@@ -164,7 +164,7 @@ fn missing_update_hint(design: &Design) -> Text {
 pub(crate) fn check_faults(requested: &[Condition], conditions: &[Condition]) -> Result<(), Error> {
     if let Some(missing) = requested.iter().find(|it| it.mode().is_none() && !conditions.contains(it)) {
         let hint = match missing {
-            Condition::LateStart => tr!("it is for a job whose clients have `every`"),
+            Condition::LateStart => tr!("it is for clients that have `every`"),
             _ => tr!("it is for a file that has a [[fault]]"),
         };
         return Err(Error::new(tr!("this design has no test {name}", name = missing.name())).hint(hint));

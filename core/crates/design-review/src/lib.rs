@@ -13,8 +13,9 @@
 //!
 //! 1. It tests the current design until its [`Verdict`] is certain. `test_case` says who competes, `workload` says when
 //!    they start, and `sweep` injects each fault at each event. `model_check` attacks what those runs have passed.
-//!    Each run gets the [`RunVerdict`](locklab_checker::RunVerdict) of `locklab run`, and none is excused. So the
-//!    review must choose tests that a sound design passes: `ending` sees to it that its faults end.
+//!    Each run gets the [`RunVerdict`](locklab_checker::RunVerdict) of `locklab run`, and only a failure of the
+//!    lock alone can be [excused](ConditionResult::lock_failure). So the review must choose tests that a sound design
+//!    passes: `ending` sees to it that its faults end, and `fidelity` that its clients act as the file's do.
 //! 2. If it fails, [`locklab_edits::fix::find`] looks up the remedy for its worst failure. The design with that remedy
 //!    gets the same tests, and if they refute it, the next remedy is tried (`review::step`).
 //! 3. Step 2 is repeated once, for the worst failure that remains.
@@ -23,6 +24,7 @@
 //! A [`CompareJob`] makes step 1 for the file with each of several locks, and a [`BaselineJob`] for two files.
 
 mod adjustment;
+mod alone;
 
 mod assessment;
 pub use assessment::Assessment;
@@ -48,11 +50,13 @@ pub use condition::Condition;
 mod crowd;
 
 mod ending;
+pub use ending::DeliveryWindow;
 
 mod expected;
 mod placement;
 
 mod failure;
+mod fidelity;
 
 mod finding;
 pub use finding::ConditionResult;

@@ -4,8 +4,8 @@
 //! it needs no search of those faults. Its other searches use the stand-in too, because leases, renewals and polls make
 //! most of the states.
 //!
-//! It says nothing about the missed run of a job, because no job runs if the lock turns everybody away. That depends on
-//! how long the real lock stays taken, and so has a search of its own.
+//! It says nothing about a missed run or a lost message, because no work is done if the lock turns everybody away. That
+//! depends on how long the real lock stays taken, and so has a search of its own.
 
 use locklab_checker::{Harm, Property};
 use locklab_edits::Design;
@@ -74,7 +74,7 @@ impl TestBed {
             && matches!(lock.requires, ServerRequirement::ZooKeeper | ServerRequirement::Etcd)
             && !scenario.resources.iter().any(|it| it.guard_for(lock).checks_owner())
             && scenario.clients.iter().all(begins_with_only_acquire)
-            && !self.workloads.iter().any(|workload| workload.has_fixed_arrivals)
+            && !self.workloads.iter().any(|workload| workload.has_fixed_arrivals())
     }
 }
 
@@ -85,8 +85,10 @@ impl ModelCheck<'_> {
         if !self.holds_if_lock_fails(is_stopped) {
             return self.run(is_stopped);
         }
-        let has_job = self.test_bed.design.scenario.resources.iter().any(|it| it.kind.has_shared_runs());
-        if !has_job || !self.properties.contains(&Property::NoMissedRun) {
+        let scenario = &self.test_bed.design.scenario;
+        let has_job = scenario.resources.iter().any(|it| it.kind.has_shared_runs());
+        let has_queue = scenario.clients.iter().any(|client| client.redelivery.is_some());
+        if !(has_job || has_queue) || !self.properties.contains(&Property::NoMissedRun) {
             return Checked::Confirmed;
         }
         let max_states = self.max_states.min(states_for_missed_run);

@@ -14,6 +14,8 @@ use locklab_locks::{LockCategory, LockSpec};
 use locklab_scenario::Scenario;
 use locklab_search::{Arrivals, Bound, Counterexample, Search, SearchAnswer, SearchOptions, SearchProgress};
 
+use locklab_simulator::{FaultBudget, FaultClass};
+
 use super::attack::Attack;
 use super::budget::{Effort, STATES_IF_INCOMPLETE};
 use super::test_bed::TestBed;
@@ -31,7 +33,7 @@ pub(super) enum Checked {
     Confirmed,
     /// None did, but a search reached its limit or could not decide.
     CutShort,
-    /// The search for damage is complete, and that for a job's missed run was cut short.
+    /// The search for damage is complete, and that for a missed run or a lost message was cut short.
     NoDamage,
     Refuted(Box<Trial>),
 }
@@ -61,6 +63,9 @@ impl ModelCheck<'_> {
         // A search picks its own victim, so it needs only one of two workloads that exchange holder and rival.
         let mut distinct = Vec::from_iter(self.test_bed.workloads.iter().filter(|workload| !workload.is_mirrored));
         distinct.retain(|workload| workload.premise.is_none_or(|premise| !self.failed_premises.contains(&premise)));
+        if self.attack == Attack::LateStart {
+            distinct.retain(|workload| workload.ticks.is_some() && !workload.has_minimum_hold);
+        }
         let (mut result, mut states_left) = (Checked::Confirmed, self.max_states);
         for (others, workload) in distinct.into_iter().enumerate().rev() {
             let checked = self.search(workload, options, states_left / (others + 1), &mut |effort| {
@@ -115,8 +120,12 @@ impl ModelCheck<'_> {
 
     fn start(self, workload: &Workload, scenario: &Scenario, mut options: SearchOptions) -> Option<Search> {
         options.needs_coverage = false;
-        if workload.has_fixed_arrivals {
+        if workload.has_fixed_arrivals() && self.attack != Attack::LateStart {
             options.arrivals = Arrivals::Scripted;
+        }
+        // A host that restarts waits for its next tick.
+        if workload.is_on_schedule == [true; 2] && options.budget.count(FaultClass::CrashRestart) > 0 {
+            options.budget = FaultBudget::default().with(FaultClass::Crash, 1);
         }
         Search::with_options(scenario, self.lock, options, self.properties).ok()
     }
@@ -146,13 +155,15 @@ impl ModelCheck<'_> {
         }
         let until_violation = found.replay(search.plan()).events.last()?.at.since(Time::START);
         self.attack.end_faults(&mut scenario, until_violation, &design.scenario);
-        let has_own_outage = self.attack.condition().has_own_outage(design);
-        let origin = Origin::of_workload(workload, self.attack.staging(&design.scenario), has_own_outage);
+        let has_own_length = self.attack.condition().has_own_length(design);
+        let origin = Origin::of_workload(workload, self.attack.staging(&design.scenario), has_own_length);
         let design = Design { lock: self.lock.clone(), ..design.clone() };
         let (trial, _) = workload.run_to_end(&design, scenario, recorded_choices(found.choices.clone()), origin)?;
         // A stand-in fails by design, and is asked only about the data.
         let is_stand_in = self.lock.category == LockCategory::Unreliable;
-        let has_failed = trial.outcome.harms.iter().any(|harm| !is_stand_in || violates(*harm, found.property));
+        let excuses_lock = self.attack.condition().excuses_lock(&design);
+        let mut harms = trial.outcome.harms.iter().filter(|harm| !(excuses_lock && harm.is_of_lock_alone()));
+        let has_failed = harms.any(|harm| !is_stand_in || violates(*harm, found.property));
         let is_unjudged = found.property == Property::NoOutdatedRead && trial.outcome.outdated_read.is_some();
         (has_failed || is_unjudged).then_some(trial)
     }
@@ -182,5 +193,6 @@ fn has_endless_run(search: &Search) -> bool {
 
 /// Returns whether a violation of `property` is the same kind of harm, whatever its target.
 pub(super) fn violates(harm: Harm, property: Property) -> bool {
-    Harm::of_property(property, Target::Call).is_some_and(|other| discriminant(&other) == discriminant(&harm))
+    let is_same = |other: Harm| discriminant(&other) == discriminant(&harm) || (other.is_damage() && harm.is_damage());
+    Harm::of_property(property, Target::Call).is_some_and(is_same)
 }

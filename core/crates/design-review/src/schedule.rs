@@ -1,7 +1,9 @@
-//! The times at which the clients of a scheduled job start a run.
+//! The times at which the hosts on a schedule start a run, their *ticks*.
 //!
 //! Each starts by its own clock, so a test without a fault keeps that skew. A node that is later still is a fault:
 //! [`Condition::LateStart`](crate::Condition::LateStart).
+
+use std::collections::BTreeSet;
 
 use locklab_checker::Harm;
 use locklab_edits::Design;
@@ -9,19 +11,76 @@ use locklab_edits::role::{roles, scenario_with};
 use locklab_history::Machine;
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
-use locklab_scenario::Scenario;
+use locklab_scenario::{ClientSettings, Scenario};
 
 /// The precision of a margin.
 const RESOLUTION: Span = Span::from_millis(1);
 
+/// The most offsets between hosts that are tested, from either end of their range.
+const OFFSETS_PER_END: usize = 2;
+
+/// The times at which a rival can start after a holder, if both keep a schedule.
+#[derive(Clone, Debug)]
+pub(super) struct Ticks {
+    pub period: Span,
+    /// In ascending order. There is at least one.
+    pub staggers: Vec<Span>,
+    /// The [`lags`] of their clocks.
+    pub lags: [Span; 3],
+    /// How far the earliest of those clocks is ahead.
+    pub lead: Span,
+}
+
+impl Ticks {
+    /// Returns `None` if the two `roles` of the `file` can meet at any time. The `test` has their clocks.
+    ///
+    /// Hosts that start at 0 s and at 2 s, and run every minute, meet after 2 s and after 58 s. Only the first of those
+    /// is the same run of a job.
+    pub fn of(roles: [&ClientSettings; 2], is_same_run: bool, test: &Scenario, file: &Scenario) -> Option<Ticks> {
+        let period = Some(roles[0].every.min(roles[1].every)).filter(|period| *period > Span::ZERO)?;
+        if roles[0].every != roles[1].every && !is_same_run {
+            return None;
+        }
+        let hosts = file.clients.iter().filter(|client| roles.iter().any(|role| role.every == client.every));
+        let starts = Vec::from_iter(hosts.map(|client| client.starts));
+        let pairs = (0..starts.len()).flat_map(|later| (0..later).map(move |earlier| (earlier, later)));
+        let mut offsets =
+            BTreeSet::from_iter(pairs.map(|(one, other)| starts[one].0.abs_diff(starts[other].0) % period.0));
+        // A lone host gets a twin.
+        offsets.extend(offsets.is_empty().then_some(0));
+        let tested = offsets.iter().take(OFFSETS_PER_END).chain(offsets.iter().rev().take(OFFSETS_PER_END));
+        let staggers = tested.flat_map(|offset| [Some(*offset), (!is_same_run).then(|| period.0 - offset)]).flatten();
+        let staggers = Vec::from_iter(BTreeSet::from_iter(staggers.map(Span)));
+        let lead = Span(clock_offsets(test).into_iter().fold(0, i64::max).unsigned_abs());
+        Some(Ticks { period, staggers, lags: lags(test), lead })
+    }
+
+    /// Returns the most by which their clocks differ.
+    pub fn skew(&self) -> Span {
+        self.lags.into_iter().max().unwrap_or_default()
+    }
+}
+
+/// Returns whether any client that a review tests has a schedule.
+pub(super) fn has_schedule(design: &Design) -> bool {
+    design.writers().any(|client| client.every > Span::ZERO)
+}
+
 /// Returns how long after the earliest of them the first three clients start a run that is due at the same time.
 pub(super) fn lags(scenario: &Scenario) -> [Span; 3] {
-    let offsets = [0, 1, 2].map(|id| {
-        let mut clocks = scenario.servers.clocks.iter();
-        clocks.find(|(machine, ..)| *machine == Machine::Client(ClientId(id))).map_or(0, |(_, offset, _)| *offset)
-    });
+    let offsets = clock_offsets(scenario);
     let earliest = offsets.into_iter().max().unwrap_or_default();
     offsets.map(|offset| Span(earliest.abs_diff(offset)))
+}
+
+/// Returns by how many microseconds the clocks of the first three clients are ahead. A client with `every` counts as
+/// exact, because its `starts` is by its own clock already.
+fn clock_offsets(scenario: &Scenario) -> [i64; 3] {
+    [0, 1, 2].map(|id| {
+        let has_schedule = scenario.clients.get(usize::from(id)).is_some_and(|client| client.every > Span::ZERO);
+        let mut clocks = scenario.servers.clocks.iter().filter(|_| !has_schedule);
+        clocks.find(|(machine, ..)| *machine == Machine::Client(ClientId(id))).map_or(0, |(_, offset, _)| *offset)
+    })
 }
 
 /// Measures how long after the first node of the file any one node may start, by its own clock, before the job runs
@@ -38,7 +97,7 @@ pub(super) fn allowed_lateness(design: &Design) -> Option<Span> {
         late.clients[client].starts += delay;
         design.simulate(&late).is_ok_and(|run| {
             let harms = locklab_checker::check(&run).harms(&run.header);
-            harms.iter().any(|harm| matches!(harm, Harm::Damage(_) | Harm::Waste))
+            harms.iter().any(|harm| harm.is_damage() || *harm == Harm::Waste)
         })
     };
     let first_start = scenario.clients.iter().map(|client| client.starts).min()?;

@@ -1,9 +1,10 @@
 //! The ordinary runs of a design under a condition: each fault at each event of each workload's holder.
 
 use locklab_api::replay::ChoiceSpec;
-use locklab_compare::sweep::{Baseline, FAULTY_CLIENT, Rejection, RunOutcome, Variant};
+use locklab_compare::sweep::{Baseline, FAULTY_CLIENT, HEALTHY_CLIENT, Rejection, RunOutcome, Variant};
 use locklab_compare::{FailureMode, Inapplicable, Untested};
 use locklab_edits::fix::TrialRun;
+use locklab_history::History;
 use locklab_history::time::Span;
 use locklab_i18n::Text;
 use locklab_scenario::{Fault, MessageDirection, Milestone, Scenario, Trigger};
@@ -11,12 +12,14 @@ use locklab_simulator::planner::faults;
 
 use super::condition::Condition;
 use super::crowd::Crowd;
-use super::ending::shorten_outages;
+
 use super::expected::Expected;
 use super::finding::ConditionResult;
 use super::test_bed::TestBed;
 use super::trial::{Origin, Trial};
 use super::workload::{Staging, Workload, WorkloadRun};
+
+const PROMPT_RESTART: Span = Span::from_millis(1);
 
 /// Says after each run, from the result so far, whether to skip the remaining runs.
 pub(super) type IsEnough<'a> = &'a mut dyn FnMut(&ConditionResult) -> bool;
@@ -41,7 +44,7 @@ impl TestBed {
     }
 
     pub(super) fn evaluate_until(&self, condition: Condition, is_enough: IsEnough) -> ConditionResult {
-        let mut sweep = Sweep { test_bed: self, finding: ConditionResult::new(condition), is_enough };
+        let mut sweep = Sweep { test_bed: self, finding: ConditionResult::new(condition, &self.design), is_enough };
         match sweep.run() {
             Ok(()) => sweep.finding.complete(Ok(())),
             Err(End::Rejected(rejection)) => sweep.finding.complete(Err(rejection)),
@@ -62,7 +65,8 @@ impl TestBed {
 
     /// Makes the runs with a fault of one size. The result is partial if they were enough, or could not be made.
     pub(super) fn evaluate_size(&self, mode: FailureMode, size: Span, is_enough: IsEnough) -> ConditionResult {
-        let mut sweep = Sweep { test_bed: self, finding: ConditionResult::new(Condition::Mode(mode)), is_enough };
+        let mut sweep =
+            Sweep { test_bed: self, finding: ConditionResult::new(Condition::Mode(mode), &self.design), is_enough };
         sweep.finding.is_partial =
             sweep.inject(&self.workloads, mode, |run| run.baseline.injections_of_size(size)).is_err();
         sweep.finding
@@ -94,7 +98,7 @@ impl Sweep<'_> {
             Condition::Mode(mode @ FailureMode::CrashHolding) => {
                 self.run_crowds(Crowd::crashes(&self.test_bed.design))?;
                 self.inject_mode(mode)?;
-                self.run_crowds(Crowd::long_waits(&self.test_bed.design))
+                self.run_crowds(Crowd::crashes_in_rush(&self.test_bed.design))
             }
             Condition::Mode(mode) => self.inject_mode(mode),
         }
@@ -114,7 +118,7 @@ impl Sweep<'_> {
 
     fn add_trial(&mut self, trial: Result<(Trial, TrialRun), Text>) -> Result<(), End> {
         let (trial, _) = trial.map_err(|reason| Rejection::Untested(Untested::Incompatible(reason)))?;
-        self.finding.add(&trial.outcome, trial.origin, trial.scenario.faults.len(), || trial.clone());
+        self.finding.add(&trial.outcome, trial.origin, &trial.scenario.faults, || trial.clone());
         self.check_enough()
     }
 
@@ -129,12 +133,8 @@ impl Sweep<'_> {
         for workload in &self.test_bed.workloads {
             for staging in variants(workload).into_iter().map(|variant| Staging::Runs(None, variant)) {
                 let scenario = workload.staged(lock, staging);
-                self.add(
-                    &workload.run(&scenario, lock)?,
-                    Origin::of_workload(workload, staging, false),
-                    &scenario,
-                    &[],
-                )?;
+                let (outcome, history) = workload.run(&scenario, lock)?;
+                self.add(&outcome, &history, Origin::of_workload(workload, staging, false), &scenario, &[])?;
             }
         }
         Ok(())
@@ -143,19 +143,14 @@ impl Sweep<'_> {
     /// A failure mode is inapplicable only if it can be injected into none of the workloads.
     fn inject_mode(&mut self, mode: FailureMode) -> Result<(), End> {
         let mut attempts = Vec::new();
+        let has_own_length = self.finding.condition.has_own_length(&self.test_bed.design);
         self.inject(&self.test_bed.workloads, mode, |run| {
-            let injections = run.baseline.injections();
-            attempts.push(injections.as_ref().err().cloned());
-            let mut injections = injections.unwrap_or_default();
-            if run.baseline.variant.is_queued {
-                injections.extend(run.baseline.injections_of_size(run.workload.last_attempt()));
-            }
-            // A client that gets no reply cannot tell whether its request arrived, so both cases must be right.
-            if mode == FailureMode::DropReply {
-                injections.extend(
-                    run.baseline.at_each_point(&[vec![faults::drop(FAULTY_CLIENT, MessageDirection::Request)]]),
-                );
-            }
+            let usual = run.baseline.injections();
+            attempts.push(usual.as_ref().err().cloned());
+            let mut injections = usual.unwrap_or_default();
+            let window = run.workload.window.filter(|_| has_own_length);
+            let longest = window.iter().flat_map(|it| injections.iter().filter_map(|faults| it.filled_by(faults)));
+            injections.extend([Vec::from_iter(longest), further_injections(run, mode)].concat());
             injections
         })?;
         match attempts.into_iter().collect::<Option<Vec<Rejection>>>().as_deref() {
@@ -196,9 +191,11 @@ impl Sweep<'_> {
         let baseline = &run.baseline;
         let staging = Staging::Runs(Some(baseline.setup.failure_mode), baseline.variant);
         let origin =
-            Origin::of_workload(run.workload, staging, self.finding.condition.has_own_outage(&self.test_bed.design));
+            Origin::of_workload(run.workload, staging, self.finding.condition.has_own_length(&self.test_bed.design));
         let clients = baseline.scenario.clients.len();
         injections.retain(|faults| faults.iter().flat_map(Fault::clients).all(|id| usize::from(id.0) < clients));
+        injections.iter_mut().for_each(|faults| run.workload.skip_old_ticks(faults));
+        injections.dedup();
         // The report shows the first run that corrupts data. Start with the faults that come just after the holder's
         // read, because those runs are the easiest to understand.
         injections.sort_by_key(|faults| !faults.iter().any(follows_read));
@@ -223,30 +220,55 @@ impl Sweep<'_> {
         origin: Origin,
     ) -> Result<RunOutcome, End> {
         let scenario = rescheduled.unwrap_or(&baseline.scenario);
+        let window = self.test_bed.workload_of(origin).and_then(|it| it.window).filter(|_| origin.has_own_length());
         loop {
             let (outcome, history) = baseline.run_rescheduled(&faults, rescheduled)?;
-            if !(origin.has_own_outage() && shorten_outages(&mut faults, scenario, &history)) {
-                return self.add(&outcome, origin, scenario, &faults).map(|()| outcome);
+            if !window.is_some_and(|window| window.shorten(&mut faults, &outcome)) {
+                return self.add(&outcome, &history, origin, scenario, &faults).map(|()| outcome);
             }
         }
     }
 
-    fn add(&mut self, outcome: &RunOutcome, origin: Origin, scenario: &Scenario, faults: &[Fault]) -> Result<(), End> {
+    /// Adds a run of a workload, or the runs that must take its place.
+    fn add(
+        &mut self,
+        outcome: &RunOutcome,
+        history: &History,
+        origin: Origin,
+        scenario: &Scenario,
+        faults: &[Fault],
+    ) -> Result<(), End> {
         let with_faults = || Scenario { faults: faults.to_vec(), ..scenario.clone() };
-        let workload = self.test_bed.workload_of(origin).filter(|it| it.hosts.are_missed(scenario, outcome));
-        let with_hosts = workload.and_then(|it| {
-            it.run_to_end(&self.test_bed.design, it.hosts.added_to(with_faults()), ChoiceSpec::Defaults, origin)
-        });
-        if let Some(trial) = with_hosts {
-            return self.add_trial(Ok(trial));
+        let workload = self.test_bed.workload_of(origin).expect("the run is that of a workload");
+        let replacements = if self.needs_single_requests(workload, scenario, outcome) {
+            workload.with_single_requests(&with_faults(), history)
+        } else {
+            Vec::from_iter(workload.hosts.are_missed(scenario, outcome).then(|| workload.hosts.added_to(with_faults())))
+        };
+        let run = |scenario| workload.run_to_end(&self.test_bed.design, scenario, ChoiceSpec::Defaults, origin);
+        let trials = Vec::from_iter(replacements.into_iter().filter_map(run));
+        if !trials.is_empty() {
+            return trials.into_iter().try_for_each(|trial| self.add_trial(Ok(trial)));
         }
-        self.finding.add(outcome, origin, faults.len(), || Trial {
+        self.finding.add(outcome, origin, faults, || Trial {
             scenario: with_faults(),
             choices: ChoiceSpec::Defaults,
             outcome: outcome.clone(),
             origin,
         });
         self.check_enough()
+    }
+
+    /// Returns whether a run has a persistent rival, and cannot count as it is: it shows something new, or the rival
+    /// has a message that it would lose by giving up.
+    fn needs_single_requests(&self, workload: &Workload, scenario: &Scenario, outcome: &RunOutcome) -> bool {
+        let (Some(model), Some(rival)) = (workload.rival(), scenario.clients.get(usize::from(HEALTHY_CLIENT.0))) else {
+            return false;
+        };
+        let is_known = outcome.is_corrupted() && outcome.harms.iter().all(|harm| self.finding.has(*harm));
+        let is_new = (self.finding.is_failed_by(outcome) && !is_known) || outcome.outdated_read.is_some();
+        let may_lose_message = rival.redelivery.is_some() && rival.wait.is_some();
+        rival.on_acquire_failure != model.on_acquire_failure && (is_new || may_lose_message)
     }
 
     fn check_enough(&mut self) -> Result<(), End> {
@@ -257,6 +279,26 @@ impl Sweep<'_> {
 impl From<Rejection> for End {
     fn from(rejection: Rejection) -> End {
         End::Rejected(rejection)
+    }
+}
+
+/// Returns the faults that a workload needs beyond the usual ones of a failure mode.
+fn further_injections(WorkloadRun { workload, baseline }: &WorkloadRun, mode: FailureMode) -> Vec<Vec<Fault>> {
+    let has_queue = workload.scenario.clients[usize::from(FAULTY_CLIENT.0)].redelivery.is_some();
+    match mode {
+        _ if baseline.variant.is_queued => baseline.injections_of_size(workload.last_attempt()),
+        // A client that gets no reply cannot tell whether its request arrived, so both cases must be right.
+        FailureMode::DropReply => {
+            baseline.at_each_point(&[vec![faults::drop(FAULTY_CLIENT, MessageDirection::Request)]])
+        }
+        // A worker that is back at once uses up a delivery on its own lease.
+        FailureMode::CrashHolding | FailureMode::CrashMidCall if has_queue => {
+            baseline.at_each_point(&[vec![faults::crash(FAULTY_CLIENT, Some(PROMPT_RESTART))]])
+        }
+        FailureMode::Pause | FailureMode::DelayRequest => {
+            workload.until_tick(baseline.variant).map_or(Vec::new(), |length| baseline.injections_of_size(length))
+        }
+        _ => Vec::new(),
     }
 }
 

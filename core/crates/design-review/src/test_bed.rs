@@ -9,6 +9,7 @@ use locklab_history::{EventKind, History, Margins, Outcome};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::Scenario;
 
+use super::ending::DeliveryWindow;
 use super::test_case::{TestId, test_cases};
 use super::workload::Workload;
 
@@ -25,6 +26,8 @@ pub struct TestBed {
     pub work_limit: Option<Span>,
     /// See [`LeaseUse::is_too_short`].
     pub is_lease_too_short: bool,
+    /// How long a fault may last before it can leave work undone, if there is a queue.
+    pub window: Option<DeliveryWindow>,
     pub(super) has_watchdog: bool,
     /// Whether a hung task and a duplicate are injected even if the file states none.
     pub(super) has_all_faults: bool,
@@ -76,14 +79,16 @@ impl TestBed {
         let limit = if watchdog_gives_up { work } else { LONG_WORK.of(fault_unit) + row_wait.unwrap_or_default() };
         let shortened: Vec<Role> = roles.iter().map(|role| role.with_work(|span| span.min(limit))).collect();
         let is_shortened = roles.iter().zip(&shortened).any(|(role, short)| role.client != short.client);
+        let window = DeliveryWindow::of(&design, longest_hold);
         let workloads = test_cases(&design, &shortened)
             .into_iter()
             .filter(|case| is_wanted(case.id))
-            .map(|case| Workload::new(&design, case, fault_unit));
+            .map(|case| Workload::new(&design, case, fault_unit, window));
         let workloads = workloads.collect::<Result<Vec<Workload>, Text>>()?;
         Ok(TestBed {
             is_lease_too_short: is_too_short,
             design,
+            window,
             has_watchdog,
             has_all_faults: false,
             margins,
@@ -101,6 +106,14 @@ impl TestBed {
     /// Returns how long after a client's start another one counts as its job's next run, if any does.
     pub fn next_run(&self) -> Option<Span> {
         self.workloads.iter().filter_map(|workload| workload.next_run).min()
+    }
+
+    /// Returns the time between the end of a host's work and the next tick of another, if all clients keep a schedule.
+    pub(super) fn time_between_ticks(&self) -> Option<Span> {
+        let pairs = self.workloads.iter().filter(|workload| workload.rival().is_some());
+        let ticks = pairs.map(|workload| workload.ticks.as_ref()).collect::<Option<Vec<_>>>()?;
+        let staggers = ticks.iter().flat_map(|it| it.staggers.iter().map(|stagger| *stagger - it.skew()));
+        Some(staggers.filter(|stagger| *stagger > self.longest_hold).min()? - self.longest_hold)
     }
 
     pub(super) fn setup<'a>(&'a self, workload: &'a Workload, failure_mode: FailureMode) -> Setup<'a> {

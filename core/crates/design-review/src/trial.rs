@@ -16,7 +16,7 @@ use locklab_scenario::{Fault, LockSettings, ResourceSettings, Scenario, YEAR};
 use locklab_simulator::{MAX_LONG_RUN_STEPS, Plan, Run, check_run, simulate, simulate_once};
 
 use super::crowd::Crowd;
-use super::ending::shorten_outages;
+
 use super::test_bed::TestBed;
 use super::test_case::{Premise, Rival, TestId};
 use super::workload::{Staging, Workload};
@@ -46,14 +46,14 @@ pub(super) enum Origin {
         id: TestId,
         staging: Staging,
         premise: Option<Premise>,
-        /// Whether the review has chosen how long an outage lasts, and may [shorten](shorten_outages) it.
-        has_own_outage: bool,
+        /// Whether the review has chosen how long the fault lasts, and may [shorten](crate::ending) it.
+        has_own_length: bool,
     },
 }
 
 impl Origin {
-    pub(super) fn of_workload(workload: &Workload, staging: Staging, has_own_outage: bool) -> Origin {
-        Origin::Workload { id: workload.id, staging, premise: workload.premise, has_own_outage }
+    pub(super) fn of_workload(workload: &Workload, staging: Staging, has_own_length: bool) -> Origin {
+        Origin::Workload { id: workload.id, staging, premise: workload.premise, has_own_length }
     }
 
     /// Returns what a run assumes beyond the file.
@@ -68,8 +68,8 @@ impl Origin {
         matches!(self, Origin::Workload { staging: Staging::Search(_), .. })
     }
 
-    pub(super) fn has_own_outage(self) -> bool {
-        matches!(self, Origin::Workload { has_own_outage: true, .. })
+    pub(super) fn has_own_length(self) -> bool {
+        matches!(self, Origin::Workload { has_own_length: true, .. })
     }
 }
 
@@ -80,6 +80,12 @@ impl Trial {
         let plan = Arc::new(Plan { reorders_events, ..Plan::new(&self.scenario, &design.lock).ok()? });
         let Run { mut history, .. } = simulate(plan.clone(), self.choices.choices(), MAX_LONG_RUN_STEPS).ok()?;
         Some(TrialRun { report: check_run(&mut history, &plan, self.choices.choices()), history })
+    }
+
+    /// Returns whether all of its faults have struck, and it ends as the `other` run does.
+    pub(super) fn is_like(&self, other: &Trial) -> bool {
+        let (own, other) = (&self.outcome, &other.outcome);
+        own.harms == other.harms && own.overlapped == other.overlapped && own.ineffective_faults.is_empty()
     }
 
     /// Returns whether the run has the file's own clients and start times.
@@ -195,7 +201,7 @@ impl TestBed {
 
     fn repeat_in(&self, workload: &Workload, staging: Staging, trial: &Trial, vary: Vary) -> Option<(Trial, TrialRun)> {
         let (old, lock) = (&trial.scenario, &self.design.lock);
-        let mut scenario = workload.staged(lock, staging);
+        let mut scenario = workload.without_persistence(workload.staged(lock, staging));
         let requests = workload.hosts.others_in(old);
         scenario.clients.truncate(requests);
         scenario.clients.iter_mut().zip(&old.clients).for_each(|(client, old)| client.starts = old.starts);
@@ -230,17 +236,17 @@ impl Workload {
         choices: ChoiceSpec,
         origin: Origin,
     ) -> Option<(Trial, TrialRun)> {
+        self.skip_old_ticks(&mut scenario.faults);
         let settling = self.time_limit().max(scenario.liveness_timeout.unwrap_or_default());
         scenario.time_limit = Some(last_disturbance(&scenario) + settling);
         let reorders_events = matches!(choices, ChoiceSpec::Recorded(_));
         let plan = Arc::new(Plan { reorders_events, ..Plan::new(&scenario, &design.lock).ok()? });
         let (Run { mut history, end, .. }, _) = simulate_once(plan.clone(), choices.choices(), MAX_STEPS).ok()?;
-        let mut faults = scenario.faults.clone();
-        if origin.has_own_outage() && shorten_outages(&mut faults, &scenario, &history) {
-            return self.run_to_end(design, Scenario { faults, ..scenario }, choices, origin);
-        }
         let report = check_run(&mut history, &plan, choices.choices());
         let outcome = RunOutcome::new(&history, &report, self.goal());
+        if origin.has_own_length() && self.window.is_some_and(|window| window.shorten(&mut scenario.faults, &outcome)) {
+            return self.run_to_end(design, scenario, choices, origin);
+        }
         if self.hosts.are_missed(&scenario, &outcome) {
             return self.run_to_end(design, self.hosts.added_to(scenario), choices, origin);
         }
@@ -258,10 +264,14 @@ impl Workload {
 /// A search polls so seldom that a wait of 35 s ends with the attempt at 20 s, and does not outlast a lease of 30 s.
 fn with_own_retry(design: &Design, scenario: &Scenario, outcome: &RunOutcome) -> Option<Scenario> {
     let own = &design.scenario.lock;
-    let is_undone = |harm: &Harm| matches!(harm, Harm::MissedRun | Harm::HalfDone(_));
+
     let can_give_up = scenario.clients.iter().any(|client| client.wait.is_some_and(|wait| wait > Span::ZERO));
     let polls_less = scenario.lock.retry > own.retry && design.lock.category != LockCategory::Unreliable;
-    (can_give_up && polls_less && !outcome.harms.is_empty() && outcome.harms.iter().all(is_undone)).then(|| {
+    (can_give_up
+        && polls_less
+        && !outcome.harms.is_empty()
+        && outcome.harms.iter().all(|harm| harm.is_unfinished_work()))
+    .then(|| {
         let lock = LockSettings { retry: own.retry, backoff: own.backoff, ..scenario.lock.clone() };
         Scenario { lock, ..scenario.clone() }
     })

@@ -16,14 +16,16 @@ use locklab_edits::role::ASSUMED_LATENCY;
 use locklab_edits::{Design, effect_steps, has_lock_cycle, work_time};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::NodeId;
-use locklab_history::{Access, ClientStep, EventKind, Machine, Phase};
+use locklab_history::{ClientStep, History, Machine};
 use locklab_i18n::Text;
 use locklab_locks::LockSpec;
 use locklab_scenario::{ClientSettings, LinkSettings, ResourceSettings, Scenario, Topology};
 use locklab_simulator::planner::Fraction;
 use locklab_simulator::{Plan, REPLICA_TIMEOUT};
 
-use super::schedule;
+use super::alone::{effects_alone, renewal_period};
+use super::ending::DeliveryWindow;
+use super::schedule::Ticks;
 use super::test_case::{Hosts, Premise, Rival, TestCase, TestId, has_one_operation, with_room_for_another};
 
 /// The time by which the rival's read precedes the holder's update or release.
@@ -75,22 +77,25 @@ pub(super) struct Workload {
     pub is_mirrored: bool,
     /// The scenario without faults. [`Workload::staged`] adds start times and timeouts.
     pub scenario: Scenario,
-    third: Option<ClientSettings>,
+    pub third: Option<ClientSettings>,
     pub hosts: Hosts,
     /// The resources for a late release. That harms the next two clients, so the holder must not use up the supply.
     roomy_resources: Vec<ResourceSettings>,
     timing: Timing,
-    /// Whether the rival tries again where the file's client would give up. It then stands for every later request.
-    is_persistent: bool,
+    /// Whether the rival tries again where the file's client would give up. It then stands for every later request, and
+    /// [gives way](crate::fidelity) to one of those if its run fails.
+    pub is_persistent: bool,
     /// The stagger from which the rival would be the job's next run: one period or, without a schedule, the minimum
     /// hold.
     pub next_run: Option<Span>,
-    /// Whether a later rival would not be a test of the same run, or would do harm by its lateness alone.
-    pub has_fixed_arrivals: bool,
-    /// The [`schedule::lags`], if holder and rival start the same job on a schedule.
-    lags: Option<[Span; 3]>,
-    /// Whether a late start alone does harm. All other tests then keep the schedule, so that no fault gets the blame.
-    is_punctual: bool,
+    /// Whether the lock is kept to turn repeats away, so that a later rival would not be a test of the same run.
+    pub has_minimum_hold: bool,
+    /// When the rival starts, if both keep a schedule. Only the test of a late start departs from that.
+    pub ticks: Option<Ticks>,
+    /// Whether the holder, and then the rival, has a schedule in the file.
+    pub is_on_schedule: [bool; 2],
+    /// The limit on the faults that may leave work undone.
+    pub window: Option<DeliveryWindow>,
     /// The time from the holder's start to its last update.
     holder_update: Span,
     /// The time from the rival's start to the read on which it bases its update, if the lock is free.
@@ -116,7 +121,7 @@ pub(super) enum Staging {
 
 impl Workload {
     /// Measures the clients of a test. Fault durations are scaled to `ttl`.
-    pub fn new(design: &Design, case: TestCase, ttl: Span) -> Result<Workload, Text> {
+    pub fn new(design: &Design, case: TestCase, ttl: Span, window: Option<DeliveryWindow>) -> Result<Workload, Text> {
         let TestCase { id, premise, scenario, third, hosts, is_mirrored } = case;
         let holder = &scenario.clients[0];
         let holder_effects = effects_alone(design, &scenario, 0)?;
@@ -133,7 +138,7 @@ impl Workload {
 
         let has_rival = scenario.clients.len() > 1;
         let roles = [id.pairing.holder, id.pairing.rival_role()].map(|role| design.scenario.settings_of(role));
-        let is_scheduled = job.is_some() && has_rival && roles.iter().all(|role| role.every > Span::ZERO);
+        let ticks = Ticks::of(roles, job.is_some(), &scenario, &design.scenario).filter(|_| has_rival);
         let hold = design.minimum_hold().filter(|_| is_repeat && has_rival && holder.wait.is_some());
         let mut workload = Workload {
             id,
@@ -144,10 +149,11 @@ impl Workload {
             roomy_resources: with_room_for_another(design, &scenario),
             timing: Timing::new(ttl, work_time(holder)),
             is_persistent: false,
-            next_run: periods.chain(hold.filter(|_| !is_scheduled)).min(),
-            has_fixed_arrivals: hold.is_some(),
-            lags: is_scheduled.then(|| schedule::lags(&scenario)),
-            is_punctual: false,
+            next_run: periods.chain(hold.filter(|_| ticks.is_none() || job.is_none())).min(),
+            has_minimum_hold: hold.is_some(),
+            ticks,
+            is_on_schedule: roles.map(|role| role.every > Span::ZERO),
+            window,
             holder_update: holder_update.map_or(work_time(holder), |(time, _)| *time),
             // Without data, the rival is to arrive in the middle of the work.
             rival_read: rival_read.map_or(Span(work_time(holder).0 / 2), |(time, _)| *time),
@@ -159,17 +165,15 @@ impl Workload {
             compared_timers: None,
             scenario,
         };
-        workload.is_punctual = workload.late_variants().into_iter().any(|variant| {
-            let late = workload.staged(&design.lock, Staging::Runs(None, variant));
-            workload.run(&late, &design.lock).is_ok_and(|run| !run.harms.is_empty())
-        });
-        workload.has_fixed_arrivals |= workload.is_punctual;
-        workload.is_persistent = !workload.is_punctual && !gives_up_to_avoid_deadlock(&workload.scenario);
+        if !has_rival || workload.ticks.is_some() {
+            workload.keep_schedule_of_work(design, roles);
+        }
+        workload.is_persistent = workload.ticks.is_none() && !gives_up_to_avoid_deadlock(&workload.scenario);
         // Some operations happen only once because the rival gives up.
         if workload.is_persistent && is_repeat && workload.rival().is_some_and(|rival| rival.wait.is_some()) {
             let simplest = workload.staged(&design.lock, Staging::Runs(None, workload.soon()));
             workload.is_persistent =
-                workload.run(&simplest, &design.lock).is_ok_and(|run| run.harms.is_empty() && !run.rejected);
+                workload.run(&simplest, &design.lock).is_ok_and(|(run, _)| run.harms.is_empty() && !run.rejected);
         }
         Ok(workload)
     }
@@ -184,7 +188,12 @@ impl Workload {
         Workload { extra_time, ..self.clone() }
     }
 
-    fn rival(&self) -> Option<&ClientSettings> {
+    /// Returns whether a search must keep the start times.
+    pub fn has_fixed_arrivals(&self) -> bool {
+        self.has_minimum_hold || self.ticks.is_some()
+    }
+
+    pub fn rival(&self) -> Option<&ClientSettings> {
         self.scenario.clients.get(usize::from(HEALTHY_CLIENT.0))
     }
 
@@ -231,8 +240,8 @@ impl Workload {
     /// Returns the variants of the runs without faults.
     pub fn fault_free_variants(&self) -> Vec<Variant> {
         let mut staggers = vec![self.soon().stagger];
-        if self.is_punctual {
-            staggers = vec![Span::ZERO];
+        if let Some(ticks) = &self.ticks {
+            staggers.clone_from(&ticks.staggers);
         } else if self.rival().is_some() {
             staggers.extend([self.late_stagger(), Span::ZERO]);
             staggers.extend(self.next_run.map(|next| next - HEAD_START).filter(|last| *last < self.timing.ttl));
@@ -243,27 +252,36 @@ impl Workload {
     /// Returns the variants in which the rival is late for a scheduled run: it comes just before the holder's update,
     /// or after its lease.
     pub fn late_variants(&self) -> Vec<Variant> {
-        let Some(period) = self.lags.and(self.next_run) else { return Vec::new() };
+        let Some(Ticks { period, .. }) = self.ticks else { return Vec::new() };
         let after_lease = self.skew() + self.holder_update + self.timing.ttl + Span::from_secs(1);
         let staggers = [after_lease.min(period - self.skew() - HEAD_START), self.late_stagger()];
         Vec::from(staggers.map(|stagger| Variant { stagger, ..self.soon() }))
     }
 
     fn skew(&self) -> Span {
-        self.lags.into_iter().flatten().max().unwrap_or_default()
+        self.ticks.as_ref().map_or(Span::ZERO, Ticks::skew)
+    }
+
+    /// Returns the length of a fault that holds the holder up until the rival's tick in `variant` has begun.
+    pub fn until_tick(&self, variant: Variant) -> Option<Span> {
+        let is_later = self.ticks.is_some() && variant.stagger > self.holder_update;
+        is_later.then(|| variant.stagger + self.skew() + self.soon().stagger)
     }
 
     /// Lets each client start by its own clock.
     pub fn add_lags(&self, scenario: &mut Scenario) {
-        scenario.clients.iter_mut().zip(self.lags.into_iter().flatten()).for_each(|(client, lag)| client.starts += lag);
+        let Some(ticks) = &self.ticks else { return };
+        for (client, lag) in scenario.clients.iter_mut().zip(ticks.lags) {
+            client.starts += if client.every > Span::ZERO { ticks.lead } else { lag };
+        }
     }
 
     /// Runs and judges one of the workload's scenarios.
-    pub fn run(&self, scenario: &Scenario, lock: &LockSpec) -> Result<RunOutcome, Rejection> {
+    pub fn run(&self, scenario: &Scenario, lock: &LockSpec) -> Result<(RunOutcome, History), Rejection> {
         let history = run_once(scenario, lock)?;
         let mut outcome = RunOutcome::new(&history, &locklab_checker::check(&history), self.goal());
         outcome.contended |= self.rival().is_none();
-        Ok(outcome)
+        Ok((outcome, history))
     }
 
     /// Returns the scenario without faults.
@@ -295,6 +313,9 @@ impl Workload {
             && scenario.resources.iter().any(|it| it.guard.is_some_and(|guard| guard.uses_clock()))
         {
             scenario.clients.extend(self.third.clone());
+        }
+        if let Some((ticks, rival)) = self.ticks.as_ref().zip(scenario.clients.get_mut(usize::from(HEALTHY_CLIENT.0))) {
+            rival.starts += ticks.staggers[0];
         }
         self.add_lags(&mut scenario);
         let waits = scenario.clients.iter().filter_map(|client| client.wait).filter(|wait| *wait > Span::ZERO);
@@ -356,7 +377,7 @@ impl Workload {
         let is_quorum = matches!(scenario.topology_for(lock), Topology::Independent { nodes: 2.. });
         let starts_together = stagger == Span::ZERO && (is_quorum || mode.is_none());
         if starts_together || mode == Some(FailureMode::DelayRelease) {
-            let starts = if self.is_punctual { start } else { start + self.late_stagger() };
+            let starts = start + if self.ticks.is_some() { stagger } else { self.late_stagger() };
             scenario.clients.extend(self.third.clone().map(|third| ClientSettings { starts, ..third }));
             make_room_for_third(&mut scenario);
         }
@@ -385,7 +406,8 @@ impl Workload {
         {
             scenario.liveness_timeout = scenario.liveness_timeout.map(|it| it + LASTING.of(self.timing.ttl));
         }
-        scenario.time_limit = Some(Time::START + self.time_limit());
+        let until_tick = if self.ticks.is_some() { stagger } else { Span::ZERO };
+        scenario.time_limit = Some(Time::START + until_tick + self.time_limit());
         scenario
     }
 
@@ -480,8 +502,10 @@ impl SweptWorkload for Workload {
         // Clients that start together (a zero stagger) can split the nodes of a quorum lock between them. The holder
         // then has a bare majority, which a fault on a single server can take away.
         let is_quorum = matches!(self.scenario.topology_for(lock), Topology::Independent { nodes: 2.. });
+        // At a common tick, the holder is just ahead.
+        let at_ticks = self.ticks.iter().flat_map(|it| &it.staggers).map(|it| ROUND_TRIP.min(soon.stagger).max(*it));
         let mut staggers = match self.id.pairing.rival {
-            _ if self.is_punctual => vec![ROUND_TRIP.min(soon.stagger)],
+            _ if self.ticks.is_some() => at_ticks.collect(),
             Rival::Nobody | Rival::Faster => vec![soon.stagger],
             _ if failure_mode == FailureMode::DelayRelease => vec![soon.stagger],
             _ if is_quorum && failure_mode.changes_server() => vec![soon.stagger, self.late_stagger(), Span::ZERO],
@@ -490,7 +514,7 @@ impl SweptWorkload for Workload {
         staggers.dedup();
         // A lease that begins with the wait has less time left if the holder has had to wait.
         let is_partition = matches!(failure_mode, FailureMode::Partition | FailureMode::PartitionSilent);
-        let can_queue = self.waiter_renewal.is_some() && self.third.is_some() && !self.is_punctual;
+        let can_queue = self.waiter_renewal.is_some() && self.third.is_some() && self.ticks.is_none();
         let queued = (is_partition && can_queue).then_some(Variant { is_queued: true, timeout, ..soon });
         staggers.into_iter().map(|stagger| Variant { stagger, timeout, ..soon }).chain(queued).collect()
     }
@@ -515,7 +539,7 @@ impl WorkloadRun<'_> {
     /// read just before that update. For `DelayRelease`, the holder's release takes the place of its update.
     pub(super) fn with_later_rival(&self, run: &RunOutcome) -> Option<Scenario> {
         let WorkloadRun { workload, baseline } = self;
-        workload.rival().filter(|_| workload.id.pairing.rival != Rival::Faster && !workload.is_punctual)?;
+        workload.rival().filter(|_| workload.id.pairing.rival != Rival::Faster && workload.ticks.is_none())?;
         let is_release = baseline.setup.failure_mode == FailureMode::DelayRelease;
         let moment = if is_release { run.last_release? } else { run.last_update? };
         let start = Time::START + workload.first_start(baseline.setup.failure_mode);
@@ -546,26 +570,6 @@ fn add_timeout(scenario: &mut Scenario, lock: &LockSpec, timeout: Span) {
     }
 }
 
-/// Runs the client with this index while the other idles. Returns its reads, updates and calls, with their times since
-/// its start.
-fn effects_alone(design: &Design, scenario: &Scenario, client: usize) -> Result<Vec<(Span, Access)>, Text> {
-    let history = design.simulate_alone(&with_others_idle(scenario, client))?;
-    let effects = history.events.iter().filter_map(|event| match &event.kind {
-        EventKind::Effect(effect) if !effect.access.is_transaction_control() => {
-            Some((event.at.since(Time::START + FIRST_START), effect.access))
-        }
-        _ => None,
-    });
-    Ok(effects.collect())
-}
-
-fn with_others_idle(scenario: &Scenario, client: usize) -> Scenario {
-    let mut alone = scenario.clone();
-    let others = alone.clients.iter_mut().enumerate().filter(|(index, _)| *index != client);
-    others.for_each(|(_, other)| other.steps = vec![ClientStep::Work(HEAD_START)]);
-    alone
-}
-
 /// Rounds the time between polls to a whole number of renewals, so that an endless wait comes back to an earlier state.
 /// Polls every 6.666 s beside renewals every 3.333333 s would drift apart for hours.
 fn in_step_with_renewals(retry: Span, scenario: &Scenario, lock: &LockSpec) -> Span {
@@ -573,17 +577,4 @@ fn in_step_with_renewals(retry: Span, scenario: &Scenario, lock: &LockSpec) -> S
         Some(Span(period)) if period <= retry.0 => Span((retry.0 + period / 2) / period * period),
         _ => retry,
     }
-}
-
-/// Measures the time between two renewals of a holder that works for two leases.
-fn renewal_period(scenario: &Scenario, lock: &LockSpec) -> Option<Span> {
-    let mut alone = with_others_idle(scenario, 0);
-    let steps = &mut alone.clients[0].steps;
-    let first_lock = steps.iter().position(|step| matches!(step, ClientStep::Lock { .. }))?;
-    steps.insert(first_lock + 1, ClientStep::Work(scenario.lock.ttl + scenario.lock.ttl));
-    let history = run_once(&alone, lock).ok().filter(|history| history.header.has_watchdog)?;
-    let mut renewals =
-        history.events.iter().filter(|event| matches!(event.kind, EventKind::Sent { phase: Phase::Renew, .. }));
-    let first = renewals.next()?.at;
-    renewals.find(|event| event.at > first).map(|second| second.at.since(first))
 }

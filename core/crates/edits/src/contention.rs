@@ -62,12 +62,14 @@ impl Design {
         if client.every > self.longest_work() { 1 } else { client.runs }
     }
 
-    /// Returns a client's limit, if it may be raised. A try-lock stays one, unless its loser goes on to fill a cache.
+    /// Returns a client's limit, if it may be raised. A try-lock stays one, unless its loser goes on to fill a cache,
+    /// or drops a message that no other client has.
     fn raisable_wait(&self, client: &ClientSettings) -> Option<Span> {
         let wait = client.wait.filter(|_| !self.lock.is_no_op() && client.steps.iter().any(is_lock))?;
         let needs_entry =
             client.on_acquire_failure == Reaction::Continue && self.any_kind(ResourceKind::is_filled_on_miss);
-        (wait > Span::ZERO || needs_entry).then_some(wait)
+        let drops_message = client.redelivery.is_some() && self.scenario.job_of(client).is_none();
+        (wait > Span::ZERO || needs_entry || drops_message).then_some(wait)
     }
 }
 

@@ -259,6 +259,24 @@ impl Header {
             && clients.all(|(id, client)| client.effects.iter().all(|effect| self.is_repeatable(id, effect.step)))
     }
 
+    /// Returns whether the operations of `client` are *messages*: a queue delivers them, and they have something to do.
+    /// The runs of a job are not, because they have a rule of their own.
+    pub fn has_messages(&self, client: &ClientInfo) -> bool {
+        let has_task = || {
+            !client.effects.is_empty()
+                || self.resource_of(client.cell.unwrap_or_default()).kind.forbids_overlap()
+                || self.any_kind(ResourceKind::is_filled_on_miss)
+        };
+        client.has_queue && client.first_job_run.is_none() && has_task()
+    }
+
+    /// Returns whether the file accepts the loss of a message of `client`, for all the data that it updates.
+    pub fn may_lose_messages(&self, client: &ClientInfo) -> bool {
+        let mut updated = client.effects.iter().filter_map(|effect| effect.step.cell).peekable();
+        let own = updated.peek().is_none().then(|| client.cell.unwrap_or_default());
+        updated.chain(own).all(|cell| self.resource_of(cell).may_skip_runs)
+    }
+
     /// Returns the client for which `client` is a [standby](ClientInfo::standby_for), if it is one.
     pub fn standby_for(&self, client: ClientId) -> Option<ClientId> {
         self.clients.get(usize::from(client.0))?.standby_for
@@ -282,6 +300,11 @@ impl Header {
     pub fn has_only_work(&self) -> bool {
         self.resources.iter().all(|resource| !resource.kind.has_data())
             && self.clients.iter().all(|client| client.effects.is_empty())
+    }
+
+    /// Returns whether the lock protects [only work](Header::has_only_work), and no client comes between its ticks.
+    pub fn has_only_scheduled_work(&self) -> bool {
+        self.has_only_work() && self.clients.iter().all(|client| client.every.is_some())
     }
 
     /// Returns the name by which a scenario refers to a machine of this run.
@@ -384,6 +407,9 @@ pub struct ClientInfo {
     /// Set for a *standby*: a worker that starts only if a queue gives it an operation of this other client.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub standby_for: Option<ClientId>,
+    /// Whether a queue delivers its operations.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_queue: bool,
     /// How long it waits for a lock, if it has a limit. Zero is a try-lock.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Span>,

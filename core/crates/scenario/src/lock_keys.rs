@@ -3,8 +3,6 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use locklab_application::Reaction;
-use locklab_history::time::Span;
 use locklab_history::wire::{Command, LockId};
 use locklab_history::{CellId, ClientStep};
 
@@ -60,17 +58,6 @@ impl Scenario {
     /// Iterates over the keys that a client's steps use, as the scenario writes them.
     pub fn keys_of<'a>(&'a self, client: &'a ClientSettings) -> impl Iterator<Item = &'a KeyTemplate> {
         client.keys_in(&self.lock.keys)
-    }
-
-    /// Returns whether a client has a queue, but acknowledges a message whose try-lock is busy with another operation.
-    /// A job is left out, because a run that nobody does is judged as missed.
-    pub fn drops_message_if_busy(&self, client: &ClientSettings) -> bool {
-        client.redelivery.is_some()
-            && client.wait == Some(Span::ZERO)
-            && matches!(client.on_acquire_failure, Reaction::Stop | Reaction::Unlock)
-            && client.steps.iter().any(|step| step.is_effect())
-            && self.job_of(client).is_none()
-            && self.keys_of(client).any(|key| !key.has(&Placeholder::Operation))
     }
 
     /// Returns a key as one client takes it: with the name of its cell in the place of `{cell}`.

@@ -306,7 +306,7 @@ pub struct ResourceSettings {
     pub unique_index: bool,
     /// The states of a status, beginning with the initial one.
     pub states: Vec<Arc<str>>,
-    /// What it means if nobody does a run of a job.
+    /// What it means if nobody does a run of a job, or the work of a queue's message.
     pub skipped_run: SkippedRun,
     /// How long the entry of a cache lasts after a write, or `None` if it does not expire.
     pub expires_after: Option<Span>,
@@ -505,7 +505,7 @@ impl LinkSettings {
     }
 }
 
-/// What it means if nobody does a run of a job.
+/// What it means if nobody does a run of a job, or the work of a queue's message.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum SkippedRun {
     /// Its work is lost, which is a failure.

@@ -563,6 +563,7 @@ fn client_info(scenario: &Scenario, settings: &ClientSettings, client: &ClientPl
         inputs: scenario.inputs(&client.worker.steps, client.cell),
         first_job_run: series.first.job().map(|_| series.first),
         standby_for: client.standby_for,
+        has_queue: settings.redelivery.is_some(),
         operation: matches!(series.first, OperationId::Named { .. }).then(|| series.name.to_string()),
     }
 }

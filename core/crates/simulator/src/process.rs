@@ -94,7 +94,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         let now = self.local_time(client);
         let state = &mut self.clients[usize::from(client.0)];
         let progress = &mut state.progress;
-        let has_schedule = worker.every > Span::ZERO && worker.runs > 1;
+        let has_schedule = worker.every > Span::ZERO;
         match state.first_run_due {
             Some(first_due) => progress.rejoin(first_due, worker.every, now.wall),
             None if has_schedule && !progress.is_requeued() => {

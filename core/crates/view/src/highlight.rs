@@ -244,6 +244,9 @@ pub(crate) fn describe(violation: &Violation, report: &Report, header: &Header, 
             tr!("{first}'s own key blocks it", first)
         }
         Property::NoCallIfRefused => tr!("{effect} cannot be taken back", effect = effect()),
+        Property::NoFailedRequest if violation.kind == Some(ViolationKind::RejectionIgnored) => {
+            tr!("{first} goes on without it", first)
+        }
         Property::NoFailedRequest => tr!("{first} does not try again", first),
         Property::NoLeak => match violation.kind {
             Some(ViolationKind::RenewedAfterWork) => tr!("{first}'s watchdog goes on renewing", first),
@@ -271,6 +274,7 @@ pub(crate) fn describe(violation: &Violation, report: &Report, header: &Header, 
         Property::NoOverdraft => tr!("{first}'s withdrawal exceeds the funds", first),
         Property::RowLimit => tr!("{first}'s row exceeds the limit", first),
         Property::OneWinner => tr!("{first} changes the status after another has won", first),
+        Property::NoMissedRun if violation.is_lost_message() => tr!("the message is not delivered again"),
         Property::NoMissedRun => match report.metrics.missed_runs {
             // A run that never started may be due after the end of the timeline.
             n if report.accounting.missed_starts() > 0 => {

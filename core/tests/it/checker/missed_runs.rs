@@ -64,7 +64,7 @@ fn a_run_is_missed_exactly_if_both_hosts_are_down_when_it_is_due() {
 fn a_job_at_the_time_limit_is_unknown_unless_it_is_stuck() {
     let job = format!("{JOB}\nclient = [{{ name = 'A', starts = '1s', work = '5m' }}]");
     expect![[r#"
-        Not judged: the run was cut off before the job was done
+        Not judged: the run was cut off before the work was done
         No two clients competed for the lock."#]]
     .assert_eq(&answer(&format!("time_limit = '2m'\n{job}").replace("token-lua", "watchdog")));
     let stuck = format!("{job}\nfault = [{{ command = 'SET lock other', at = '0s' }}]");

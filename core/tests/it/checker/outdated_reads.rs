@@ -13,9 +13,9 @@ use locklab_core::scenario::set;
 use proptest::sample::select;
 use proptest::test_runner::TestRunner;
 
-use crate::design_review::random::pick;
 use crate::design_review::search::best_under;
 use crate::support;
+use crate::support::pick;
 
 const SHIP: &str = include_str!("../data/literal/ship-cancelled.toml");
 const CACHE: &str = include_str!("../data/literal/stale-cache.toml");

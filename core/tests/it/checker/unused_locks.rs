@@ -332,7 +332,7 @@ fn a_client_that_is_cut_off_does_not_stand_for_everybody() {
         lock = { kind = 'zookeeper', ttl = '10s' }
         fault = [{ partition = 'A', from = 'zookeeper', at = '1s', silent = true }]
         client = [{ name = 'H', work = '2s' }, { name = 'A', work = '1s' }, { name = 'B', work = '1s' }]";
-    assert!(answer(text).starts_with("Lock failed: A could not get the lock during the outage"), "{}", answer(text));
+    assert!(answer(text).starts_with("No damage: A could not get the lock during the outage"), "{}", answer(text));
 }
 
 /// A joins the queue behind H, and B behind A. H is done after 12 s.

@@ -15,8 +15,8 @@ use proptest::sample::select;
 use proptest::test_runner::TestRunner;
 
 use crate::design_review::designs::scenario;
-use crate::design_review::random::pick;
 use crate::design_review::search::{design, system};
+use crate::support::pick;
 use crate::support::random_inputs;
 
 const VERSION: &str = "guard=version ; on_write_rejected=retry";
@@ -291,7 +291,7 @@ fn damaging_run(design: &Scenario, runner: &mut TestRunner) -> Option<String> {
         let text = settings.iter().fold(text.clone(), |text, setting| set(&text, setting).unwrap());
         let attack = Scenario::parse("attack", &text).unwrap();
         let history = locklab_core::simulator::run(&attack, &lock, Choices::defaults()).unwrap().history;
-        check(&history).harms(&history.header).iter().any(|harm| matches!(harm, Harm::Damage(_))).then_some(text)
+        check(&history).harms(&history.header).iter().any(|harm| harm.is_damage()).then_some(text)
     })
 }
 

@@ -7,8 +7,10 @@ pub mod designs;
 mod listing;
 mod lock_need;
 mod one_verdict;
+mod own_system;
 mod progress;
-pub mod random;
+
+mod relations;
 mod report;
 mod rules;
 pub mod search;

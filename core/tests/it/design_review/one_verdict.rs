@@ -16,14 +16,15 @@ macro_rules! input {
         ScenarioSource::new($name, include_str!(concat!("../data/verdicts/", $name, ".toml")))
     };
 }
+pub(super) use input;
 
-fn with(source: ScenarioSource, settings: &[&str]) -> RunSpec {
+pub(super) fn with(source: ScenarioSource, settings: &[&str]) -> RunSpec {
     let settings = Vec::from_iter(settings.iter().map(|setting| (*setting).to_owned()));
     RunSpec { overrides: parse_overrides(&settings).unwrap(), ..RunSpec::new(source) }
 }
 
 /// Returns the first line of a run's report, and its notes.
-fn headline(spec: &RunSpec) -> (String, String) {
+pub(super) fn headline(spec: &RunSpec) -> (String, String) {
     let result = api::run(spec).unwrap();
     let run = result.checked().unwrap();
     let headline = run.report.headline(&run.history);
@@ -31,12 +32,12 @@ fn headline(spec: &RunSpec) -> (String, String) {
 }
 
 /// Reviews a design under one failure mode, with a small search.
-fn review_under(mode: FailureMode, spec: RunSpec) -> DesignReport {
+pub(super) fn review_under(mode: FailureMode, spec: RunSpec) -> DesignReport {
     let budget = Budget { states_per_fault: 2_000, ..Budget::default() };
     review_design(&DesignRequest { only: vec![mode.into()], budget, ..DesignRequest::new(spec) }).unwrap()
 }
 
-fn scope(review: &DesignReport) -> String {
+pub(super) fn scope(review: &DesignReport) -> String {
     review.scope.iter().map(|sentence| sentence.english()).collect()
 }
 
@@ -60,12 +61,17 @@ fn assert_agrees(cell: &CellVerdict, replayed: RunVerdict, what: &str) {
 fn agreed_verdict(spec: &RunSpec) -> Verdict {
     let name = &spec.scenario.name;
     let review = review_design(&DesignRequest { is_detailed: true, ..DesignRequest::new(spec.clone()) }).unwrap();
+    let has_effects = spec.load().unwrap().0.scenario.clients.iter().flat_map(|it| &it.steps).any(|it| it.is_effect());
     for design in &review.designs {
         let tests = Vec::from_iter(design.cells.iter().filter_map(|it| Some((it, replay(it.replay_code.as_ref())?))));
         for (cell, replayed) in &tests {
             assert_agrees(&cell.result.verdict, *replayed, &format!("{name}, {}", cell.condition));
         }
-        let fails = |is_added| tests.iter().any(|(cell, run)| cell.is_failure_mode == is_added && run.is_failure());
+        // The one exception: with data, it is no failure if a fault breaks only the lock.
+        let counts = |cell: &DesignCell, run: RunVerdict| {
+            run < RunVerdict::LockFailed || (run.is_failure() && (!has_effects || cell.condition == "no-fault"))
+        };
+        let fails = |is_added| tests.iter().any(|(cell, run)| cell.is_failure_mode == is_added && counts(cell, *run));
         let expected = if fails(false) {
             Verdict::Broken
         } else if fails(true) {
@@ -95,7 +101,7 @@ fn agreed_verdict(spec: &RunSpec) -> Verdict {
         }
         // A comparison tries longer faults, which can take effect where those of a review do not.
         if reviewed(cell.fault).result.verdict.is_decided() {
-            assert_eq!(cell.result.verdict.is_failure(), reviewed(cell.fault).is_harm, "{what}");
+            assert_eq!(cell.result.verdict.is_failure(), reviewed(cell.fault).result.verdict.is_failure(), "{what}");
         }
     }
 
@@ -105,9 +111,8 @@ fn agreed_verdict(spec: &RunSpec) -> Verdict {
         let Ok(button) = what_if(&design, &[mode]) else { continue };
         let shown = api::run(&RunSpec::from(&button.scenario)).unwrap().verdict();
         assert_eq!(shown, Some(button.verdict), "{name}, button {mode}");
-        // A button makes no search, and only that finds the length of this partition.
-        let needs_search = (&**name, mode) == ("waiting-hosts", FailureMode::PartitionSilent);
-        assert_eq!(button.verdict.is_failure() || needs_search, reviewed(mode).is_harm, "{name}, button {mode}");
+        // A button makes no search, so it may find less.
+        assert!(button.verdict >= RunVerdict::LockFailed || reviewed(mode).is_harm, "{name}, button {mode}");
     }
     review.diagnosis.verdict
 }
@@ -185,8 +190,8 @@ fn a_test_that_assumes_more_than_the_file_gives_a_proviso() {
         let request = DesignRequest::new(with(input!("keyed-charge"), settings));
         review_design(&DesignRequest { only: vec![FailureMode::Pause.into()], ..request }).unwrap().diagnosis.summary
     };
-    assert!(summary(&[]).english().starts_with("Safe if the idempotency key is made from the id of `invoice`:"));
-    assert!(summary(&["operation={invoice}"]).english().starts_with("Safe:"));
+    assert!(summary(&[]).english().starts_with("Safe if the idempotency key is made from the id of `invoice`, and"));
+    assert!(summary(&["operation={invoice}"]).english().starts_with("Safe if no fault outlasts"));
 }
 
 #[test]
@@ -302,34 +307,16 @@ fn a_review_that_cannot_keep_the_files_retry_delay_does_not_pass() {
 }
 
 #[test]
-fn a_pass_says_that_a_busy_try_lock_drops_a_message() {
-    for (settings, is_dropped) in [(&[][..], true), (&["wait=1ms"], false), (&["key=lock:{operation}"], false)] {
-        let spec = with(input!("busy-consumer"), settings);
-        let result = api::run(&spec).unwrap();
-        let assumptions = &result.checked().unwrap().assumptions;
-        assert_eq!(assumptions.iter().any(|it| it.english().contains("is dropped")), is_dropped, "{settings:?}");
-        let summary = review_under(FailureMode::Evict, spec).diagnosis.summary;
-        assert_eq!(summary.english().starts_with("Safe if a message that finds the lock"), is_dropped, "{summary:?}");
-    }
-}
-
-#[test]
-fn an_operation_is_skipped_if_its_last_delivery_is_turned_away() {
-    let crash = with(input!("busy-consumer"), &["fault=[{ crash = 'c-1', at = 'c-1.acquired' }]"]);
-    assert_eq!(headline(&crash).0, "No damage: 2 of 2 runs were skipped");
-}
-
-#[test]
-fn an_outage_fails_a_job_that_may_skip_runs_only_if_a_host_waits_it_out() {
-    for (length, reaction, expected) in [
-        (", restart_after = '12s'", "stop", RunVerdict::NoDamage),
-        (", restart_after = '25s'", "stop", RunVerdict::NoDamage),
-        ("", "stop", RunVerdict::NoDamage),
-        (", restart_after = '25s'", "retry", RunVerdict::LockFailed),
+fn an_outage_does_not_fail_a_job_that_may_skip_runs() {
+    for (length, reaction) in [
+        (", restart_after = '12s'", "stop"),
+        (", restart_after = '25s'", "stop"),
+        ("", "stop"),
+        (", restart_after = '25s'", "retry"),
     ] {
         let outage = format!("fault=[{{ crash = 'redis', at = '0s'{length} }}]");
         let spec = with(input!("optional-runs"), &[&outage, &format!("on_acquire_failure={reaction}")]);
-        assert_eq!(api::run(&spec).unwrap().verdict(), Some(expected), "{length} {reaction}");
+        assert_eq!(api::run(&spec).unwrap().verdict(), Some(RunVerdict::NoDamage), "{length} {reaction}");
     }
 }
 

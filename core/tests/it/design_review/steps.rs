@@ -15,7 +15,7 @@ const ROWS: &str = "lock.kind=none ; resource.kind=ledger ; cells=['a','b'] ; st
 const JOB: &str = "lock.kind=none ; resource.kind=job ; stored_in=postgresql";
 
 fn has_damage(run: &History) -> bool {
-    check(run).harms(&run.header).iter().any(|harm| matches!(harm, Harm::Damage(_)))
+    check(run).harms(&run.header).iter().any(|harm| harm.is_damage())
 }
 
 /// Two hosts start a job of 2 s every hour, and the second is `late`.
@@ -138,7 +138,7 @@ fn a_call_without_a_key_is_offered_a_claim_that_keeps_it_from_repeating() {
         let test_bed = TestBed::new(system(&Scenario::parse("claimed", &claimed).unwrap())).unwrap();
         let conditions = FailureMode::ALL.map(Condition::Mode).into_iter().chain([Condition::NoFault]);
         let harms = Vec::from_iter(conditions.flat_map(|it| test_bed.evaluate(it).harms.into_keys()));
-        let is_damage = |harm: &Harm| matches!(harm, Harm::Damage(_));
+        let is_damage = |harm: &Harm| harm.is_damage();
         assert!(harms.iter().any(|harm| harm.is_unfinished_work()));
         assert!(!harms.iter().any(is_damage), "{harms:?} in {claimed}");
     }

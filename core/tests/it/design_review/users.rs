@@ -11,8 +11,8 @@ use proptest::sample::{select, subsequence};
 use proptest::test_runner::TestRunner;
 use toml_edit::{Array, ArrayOfTables, DocumentMut, Item, Table, value};
 
-use crate::design_review::random::pick;
 use crate::design_review::search::{best_under, system};
+use crate::support::pick;
 
 /// A resource, and the ways to update each of its cells. Names are in capitals, so that they can be replaced.
 type Data = (&'static str, &'static [&'static [&'static str]]);

@@ -11,9 +11,9 @@ use locklab_core::view::document::Document;
 use proptest::sample::select;
 use proptest::test_runner::TestRunner;
 
-use crate::design_review::random::pick;
 use crate::design_review::search::system;
 use crate::support;
+use crate::support::pick;
 
 const SECOND_WORKER: &str = include_str!("../data/literal/fault-on-second-worker.toml");
 

@@ -6,6 +6,8 @@ use locklab_core::choices::Choices;
 use locklab_core::locks;
 use locklab_core::scenario::Scenario;
 use locklab_core::simulator::{self, Run};
+use proptest::strategy::{Strategy, ValueTree};
+use proptest::test_runner::TestRunner;
 
 pub fn scenario(name: &str, text: &str) -> Scenario {
     Scenario::parse(name, text).unwrap_or_else(|errors| panic!("{name}: {errors}\n{text}"))
@@ -18,7 +20,17 @@ pub fn run(scenario: &Scenario, lock: &str) -> Run {
         .unwrap_or_else(|refused| panic!("{} with {}: {}", scenario.name, lock.name, refused.reason.english()))
 }
 
+/// Draws one value.
+pub fn pick<S: Strategy>(strategy: S, runner: &mut TestRunner) -> S::Value {
+    strategy.new_tree(runner).unwrap().current()
+}
+
 /// Returns how many inputs a random test tries: `full` under `cargo xtask test --all`, and otherwise a quarter of it.
 pub fn random_inputs(full: usize) -> usize {
-    if std::env::var_os("LOCKLAB_TEST_ALL").is_some() { full } else { full.div_ceil(4) }
+    if is_full_tier() { full } else { full.div_ceil(4) }
+}
+
+/// Returns whether the tests run under `cargo xtask test --all`.
+pub fn is_full_tier() -> bool {
+    std::env::var_os("LOCKLAB_TEST_ALL").is_some()
 }

@@ -2,7 +2,7 @@
 //!
 //! A search tries the runs with the lowest [`Cost`] first: the fewest faults, and then the fewest scheduling changes.
 
-use locklab_checker::{CoveragePoint, Property, RunVerdict};
+use locklab_checker::{CoveragePoint, Harm, Property, RunVerdict, Target};
 use locklab_history::Header;
 use locklab_i18n::Text;
 use locklab_scenario::ExecutionMode;
@@ -128,7 +128,9 @@ impl ExploreReport {
         let verdict_of = |example: &CounterexampleReport| example.verdict.unwrap_or(otherwise);
         properties.sort_by_key(|result| {
             let example = result.counterexample.as_ref();
-            let rank = example.map(|it| (verdict_of(it), it.verdict.is_none(), result.property.rank(), it.cost));
+            let harm = Harm::of_property(result.property, Target::Call).unwrap_or(Harm::LockFailure);
+            let precedence = (harm, result.property.precedence());
+            let rank = example.map(|it| (verdict_of(it), it.verdict.is_none(), precedence, it.cost));
             (rank.is_none(), rank)
         });
         let run_verdict = match properties.first().and_then(|worst| worst.counterexample.as_ref()) {

@@ -8,7 +8,13 @@ use super::{Checksum, ReplayCode, ScenarioRef};
 ///
 /// A code has the checksum of its scenario's text, and so finds the file that it was made from. Any other edit of a
 /// built-in scenario leaves its run alone, and needs no entry.
-const FORMER_SCENARIOS: [(&str, &str); 3] = [
+const FORMER_SCENARIOS: [(&str, &str); 9] = [
+    ("etcd/paused-holder", include_str!("former/caefc466/etcd-paused-holder.toml")),
+    ("etcd/paused-holder", include_str!("former/83f6ae26b/etcd-paused-holder.toml")),
+    ("fencing/stale-token-rejected", include_str!("former/caefc466/stale-token-rejected.toml")),
+    ("fencing/stale-token-rejected", include_str!("former/83f6ae26b/stale-token-rejected.toml")),
+    ("zookeeper/paused-holder", include_str!("former/caefc466/zookeeper-paused-holder.toml")),
+    ("zookeeper/paused-holder", include_str!("former/83f6ae26b/zookeeper-paused-holder.toml")),
     ("compare/stock", include_str!("former/stock.toml")),
     ("jobs/minimum-hold", include_str!("former/minimum-hold.toml")),
     ("release/get-then-del", include_str!("former/get-then-del.toml")),
@@ -30,6 +36,7 @@ impl ReplayCode {
     pub(super) fn has_checksum_with_header(&self, history: &History) -> bool {
         let mut history = history.clone();
         history.header.adapted_faults = None;
+        history.header.clients.iter_mut().for_each(|client| client.has_queue = false);
         self.checksum == Checksum::new(history.portable_digest().to_string())
     }
 }

@@ -47,14 +47,6 @@ pub(super) fn relied_on(scenario: &Scenario, lock: &LockSpec, history: &History,
     for key in ["on_acquire_failure", "on_resource_timeout"] {
         add(key, reacts_by_default(key), tr!("a client stops at an error"));
     }
-    let drops_message = history.events.iter().any(|event| match &event.kind {
-        EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::AcquireFailed { reason }, .. } } => {
-            let settings = scenario.clients.get(usize::from(client.0));
-            reason.is_refusal() && settings.is_some_and(|it| scenario.drops_message_if_busy(it))
-        }
-        _ => false,
-    });
-    add("wait", drops_message, tr!("a message whose first delivery finds the lock taken is dropped"));
     let goes_on = scenario.clients.iter().any(|client| client.steps.iter().filter(|it| it.is_effect()).count() > 1);
     let stops = tr!("a client stops if its update is rejected");
     add("on_write_rejected", goes_on && reacts_by_default("on_write_rejected"), stops);

@@ -213,7 +213,7 @@ fn rejected_client(TrialRun { history, report }: &TrialRun) -> Option<String> {
 /// Says how the run ends without `harm`. If that was an outage, it also says what is left of it.
 fn describe_result(harm: Harm, design: &Design, run: &TrialRun) -> Text {
     // The balance would lack the rejected update, and so look like the damage.
-    if let (Harm::Damage(_), Some(name)) = (harm, rejected_client(run)) {
+    if let Some(name) = rejected_client(run).filter(|_| harm.is_damage()) {
         return tr!("{name}'s late write is then rejected, and {name}'s request fails.", name);
     }
     if harm == Harm::MissedRun && run.report.misses_only_starts() {
@@ -235,7 +235,9 @@ fn describe_result(harm: Harm, design: &Design, run: &TrialRun) -> Text {
 
 /// Gives the right figure for damaged data that is one number.
 fn describe_balance(harm: Harm, run: &TrialRun) -> Option<Text> {
-    let (Harm::Damage(Target::Resource(_)), [account]) = (harm, &run.report.accounting.cells[..]) else { return None };
+    let (Some(Target::Resource(_)), [account]) = (harm.damaged(), &run.report.accounting.cells[..]) else {
+        return None;
+    };
     let value = account.stored.as_deref()?;
     match run.history.header.resource_of(account.cell).kind {
         kind if kind.takes_amount() && account.expected.is_some() => {
@@ -268,11 +270,11 @@ fn describe_absence(harm: Harm, design: &Design, run: &TrialRun) -> Text {
     let unused = run.report.metrics.orphan_intervals.iter().map(|(from, until)| until.since(*from));
     let outage = unused.max().unwrap_or_default().min(design.ttl());
     match harm {
-        Harm::Damage(_) if run.history.header.resources.iter().all(|it| it.kind.is_timed_job()) => {
+        Harm::Repeat(_) if run.history.header.resources.iter().all(|it| it.kind.is_timed_job()) => {
             tr!("The job is then no longer done twice.")
         }
-        Harm::Damage(_) if run.history.header.has_only_work() => tr!("The same run then has no overlapping work."),
-        Harm::Damage(_) => tr!("The same run then does no damage."),
+        Harm::Repeat(_) if run.history.header.has_only_work() => tr!("The same run then has no overlapping work."),
+        Harm::Damage(_) | Harm::Repeat(_) => tr!("The same run then does no damage."),
         Harm::Stuck => tr!("The same run then leaves nobody stuck."),
         Harm::LeftBehind if outage >= MIN_OUTAGE => {
             tr!("In the same run, the unused lock then stays for only {time}.", time = outage)
@@ -287,6 +289,7 @@ fn describe_absence(harm: Harm, design: &Design, run: &TrialRun) -> Text {
             ),
         },
         Harm::HalfDone(_) => tr!("The same run then leaves nothing half done."),
+        Harm::MissedRun if !design.is_job() => tr!("The same run then loses no message."),
         Harm::MissedRun => tr!("The same run then misses no job."),
         Harm::Waste if run.report.verdict(Property::NoWastedWork).is_violated() => {
             tr!("Only a fault then repeats the work.")

@@ -215,7 +215,7 @@ impl CheckedRun {
     pub fn unchecked_tokens_note(&self) -> Option<Text> {
         let header = &self.history.header;
         let is_unchecked = |harm: &Harm| {
-            let Harm::Damage(Target::Resource(index)) = *harm else { return false };
+            let Some(Target::Resource(index)) = harm.damaged() else { return false };
             header.resources[index].kind.takes_guard() && !header.resources[index].guard.checks_tokens()
         };
         (header.guarantees.fencing && self.report.harms(header).iter().any(is_unchecked))

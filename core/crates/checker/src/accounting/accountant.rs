@@ -73,7 +73,15 @@ impl Accountant {
     }
 
     pub fn has_taken_effect(&self, operation: OperationId) -> bool {
-        self.shared.journal.effects_of(operation).any(|(id, effect)| effect.was_applied() && !id.step.is_claim)
+        let journal = &self.shared.journal;
+        let mut effects = journal.effects_of(operation);
+        match journal.consumer_of(operation) {
+            Some(consumer) if journal.client_info(consumer).effects.is_empty() => {
+                journal.operations[&operation].is_reported_done
+            }
+            Some(_) => effects.any(|(_, effect)| effect.is_acknowledged),
+            None => effects.any(|(id, effect)| effect.was_applied() && !id.step.is_claim),
+        }
     }
 
     pub fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {

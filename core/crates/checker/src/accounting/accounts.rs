@@ -15,15 +15,18 @@ pub struct Accounting {
     pub operations: Vec<OperationAccount>,
     /// The skipped runs of a job that catches up, after which there were more runs, but none with an effect.
     pub deferred_runs: u32,
-    /// The runs that started and had no effect, of a job that may skip runs.
+    /// The runs of a job and the messages that started and had no effect, where the file accepts that.
     #[serde(default)]
     pub acceptable_skips: u64,
-    /// Whether a limit ended the history while a run of a job could still be done.
+    /// Whether a limit ended the history while a run of a job or a message could still be done.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_open_run: bool,
     /// The runs of jobs that were started, and missed all the same, ordered by id.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missed: Vec<OperationId>,
+    /// The messages of queues that ended without their effect, ordered by id.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lost_messages: Vec<OperationId>,
     /// One entry for each schedule of which some runs never started.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unstarted: Vec<UnstartedRuns>,

@@ -7,7 +7,7 @@
 //! | `exactly-once` | An operation is delivered again, an applied effect is requested again, or a job has an effect. |
 //! | `all-or-nothing` | One of an operation's several effects is applied or rolled back. |
 //! | `no-call-if-refused` | An operation that has a call is refused or rejected. |
-//! | `no-missed-run` | A run of a job starts, unless that job catches up, and so cannot miss one. |
+//! | `no-missed-run` | A message that must not be lost is delivered, or a run starts of a job that needs every run. |
 //!
 //! Each function looks at the journal as it was before the event.
 
@@ -23,7 +23,9 @@ impl Journal {
         if self.client(client).is_requeued || self.header.standby_for(client).is_some() || is_second_request {
             self.exercise(Property::ExactlyOnce);
         }
-        if operation.job().is_some_and(|job| self.header.resource_of(job).needs_every_run()) {
+        let info = self.client_info(client);
+        let is_needed_message = self.header.has_messages(info) && !self.header.may_lose_messages(info);
+        if is_needed_message || operation.job().is_some_and(|job| self.header.resource_of(job).needs_every_run()) {
             self.exercise(Property::NoMissedRun);
         }
     }

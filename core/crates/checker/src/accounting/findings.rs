@@ -21,7 +21,7 @@ pub(super) struct Findings {
     /// Those of them that started, in order.
     pub missed_operations: Vec<OperationId>,
     pub acceptable_skips: u64,
-    /// Whether a time limit came while a run of a job could still be done.
+    /// Whether a time limit came while a run of a job or a message could still be done.
     pub has_open_run: bool,
     /// The runs without an effect whose work a later run would do.
     pub deferred_runs: Vec<OperationId>,

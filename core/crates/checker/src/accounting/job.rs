@@ -22,7 +22,7 @@ use super::journal::Journal;
 use super::schedule;
 use crate::{Property, Violation};
 
-/// Judges the runs of all jobs. `accounting` has its operations already.
+/// Judges the runs of all jobs. `accounting` has its operations already, and `findings` has the messages.
 pub(super) fn settle(journal: &Journal, accounting: &mut Accounting, findings: &mut Findings) {
     for run in &accounting.operations {
         if let Some(job) = run.id.job() {
@@ -62,7 +62,7 @@ fn settle_started_run(journal: &Journal, job: CellId, run: &OperationAccount, fi
     }
 }
 
-fn may_still_be_done(journal: &Journal, run: OperationId) -> bool {
+pub(super) fn may_still_be_done(journal: &Journal, run: OperationId) -> bool {
     let is_recent =
         journal.operations[&run].clients.iter().any(|client| journal.client(*client).activity == Activity::Ongoing);
     journal.client_ids().any(|client| may_still_do(journal, client, run))
@@ -72,8 +72,7 @@ fn may_still_be_done(journal: &Journal, run: OperationId) -> bool {
 fn may_still_do(journal: &Journal, id: ClientId, run: OperationId) -> bool {
     let (client, info) = (journal.client(id), journal.client_info(id));
     let is_ongoing = client.activity == Activity::Ongoing;
-    // With a single run, there is no next one to wait for after a restart.
-    let has_schedule = info.schedule.is_some_and(|schedule| schedule.runs > 1);
+    let has_schedule = info.schedule.is_some();
     let is_timed = run.job().is_some_and(|job| journal.header.resource_of(job).kind.is_timed_job());
     match client.operation {
         _ if client.activity == Activity::Over => false,

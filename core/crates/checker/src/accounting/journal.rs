@@ -9,6 +9,7 @@ use locklab_history::wire::ClientId;
 use locklab_history::{CellId, ClientInfo, EffectId, EffectStep, EndReason, Header, OperationId, PlannedEffect};
 use smallvec::SmallVec;
 
+use super::accounts::CellAccount;
 use super::activity::Activity;
 use super::turn::{EntryCounter, Turn};
 use super::versions::{CellHistory, Moment};
@@ -80,6 +81,10 @@ pub(super) struct OperationEntry {
     /// Whether a client has reported it as finished.
     pub is_reported_done: bool,
     pub has_crashed: bool,
+    /// When a client last finished it, or crashed at it.
+    pub last_end: Option<Moment>,
+    /// Whether its latest delivery found the lock taken. Only a message without effects notes this.
+    pub found_lock_taken: bool,
     /// Whether a limit has refused it.
     pub is_refused: bool,
     /// The cells that have turned it down, if it [has a call as well](Header::has_refusable_call).
@@ -171,6 +176,20 @@ impl Journal {
         clients.any(|client| client.operation == Some(id) && (client.is_running || client.is_requeued))
     }
 
+    /// Returns the first client that has got the operation as a [message](Header::has_messages), if one has.
+    pub fn consumer_of(&self, id: OperationId) -> Option<ClientId> {
+        let mut clients = self.operations.get(&id)?.clients.iter().copied();
+        clients.find(|client| id.job().is_none() && self.header.has_messages(self.client_info(*client)))
+    }
+
+    /// Returns whether the final value of its cell is such that the limit forbids an update.
+    pub fn has_no_room_for(&self, update: &PlannedEffect, cells: &[CellAccount]) -> bool {
+        let Some(cell) = update.step.cell else { return false };
+        let stored = cells.get(usize::from(cell.0)).and_then(|account| account.stored.as_ref());
+        let limit = self.header.resource_of(cell).limit();
+        limit.zip(stored).is_some_and(|(limit, stored)| !limit.allows(stored, update.amount))
+    }
+
     /// Returns whether a client has stopped waiting for a request of the operation that has not been applied.
     pub fn has_request_under_way(&self, id: OperationId) -> bool {
         self.effects_of(id).any(|(_, effect)| effect.is_unanswered && !effect.was_applied())
@@ -207,6 +226,10 @@ impl Journal {
         (clients, end.map(|end| end.reason), effects.len()).hash(hasher);
         for (id, operation) in operations {
             operation.denials.iter().for_each(|denial| (id, denial).hash(hasher));
+            if let Some(consumer) = self.consumer_of(*id) {
+                let is_done = operation.is_reported_done && self.client_info(consumer).effects.is_empty();
+                (id, is_done, operation.found_lock_taken, operation.is_refused).hash(hasher);
+            }
             // Otherwise the id says all that matters.
             if !matches!(*id, OperationId::Pass { client, .. } if operation.clients[..] == [client]) {
                 (id, &operation.clients, operation.is_refused).hash(hasher);

@@ -27,6 +27,7 @@
 //! | `all-or-nothing` | An operation has ended with some of its effects and not the others. | [`operation`] |
 //! | `no-call-if-refused` | An operation has made its call, and a limit has refused its update. | [`operation`] |
 //! | `no-missed-run` | A run of a job had no effect, and no client can still do it. | [`job`] |
+//! | The same | A queue's message ended without its effect. | [`message`] |
 
 mod accountant;
 mod accounts;
@@ -41,6 +42,7 @@ mod journal;
 mod limit;
 mod limit_wording;
 mod lineage;
+mod message;
 mod operation;
 mod recording;
 mod schedule;

@@ -130,11 +130,7 @@ impl Operation<'_> {
     /// A guard's rejection is as final as a refusal if the limit leaves no room for another attempt.
     fn is_refused(&self, update: &PlannedEffect) -> bool {
         let Some(cell) = update.step.cell else { return false };
-        let has_no_room = || {
-            let stored = self.cells.get(usize::from(cell.0)).and_then(|account| account.stored.as_ref());
-            let limit = self.journal.header.resource_of(cell).limit();
-            limit.zip(stored).is_some_and(|(limit, stored)| !limit.allows(stored, update.amount))
-        };
+        let has_no_room = || self.journal.has_no_room_for(update, self.cells);
         self.entry.denials.contains(&(cell, Denial::Limit))
             || (self.entry.denials.contains(&(cell, Denial::Guard)) && has_no_room())
     }

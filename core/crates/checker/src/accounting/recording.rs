@@ -43,8 +43,8 @@ impl Journal {
         }
     }
 
-    fn is_changed_by_client(&self, client: ClientId, event: &ClientEvent) -> bool {
-        let Some(client) = self.clients.get(usize::from(client.0)) else { return false };
+    fn is_changed_by_client(&self, id: ClientId, event: &ClientEvent) -> bool {
+        let Some(client) = self.clients.get(usize::from(id.0)) else { return false };
         match event {
             ClientEvent::Started { .. } | ClientEvent::Requeued { .. } | ClientEvent::Finished { .. } => true,
             ClientEvent::Refused { .. } | ClientEvent::Work(WorkEvent::JobDone { .. }) => true,
@@ -52,6 +52,10 @@ impl Journal {
             ClientEvent::ResourceRequest { access, id, .. } => id.is_some() || *access == Access::Commit,
             ClientEvent::ResourceReply { .. } | ClientEvent::ResourceTimeout { .. } => {
                 client.awaited != Awaited::Nothing
+            }
+            ClientEvent::Lock { event: LockEvent::AcquireFailed { reason }, .. } => {
+                let info = self.client_info(id);
+                reason.is_refusal() && info.effects.is_empty() && self.header.has_messages(info)
             }
             ClientEvent::Lock { event, .. } => *event == LockEvent::Released && client.transaction.is_committed,
             ClientEvent::Step { .. }
@@ -75,7 +79,7 @@ impl Journal {
         let moment = Moment { event: before.event_count, at: event.at, client: None };
         match &event.kind {
             EventKind::Client { client, event } => self.on_client_event(*client, event, moment.by(*client)),
-            EventKind::Fault(FaultEvent::Crashed { client }) => self.on_crash(*client),
+            EventKind::Fault(FaultEvent::Crashed { client }) => self.on_crash(*client, moment.by(*client)),
             EventKind::Fault(FaultEvent::Restarted { client }) => self.skip_overdue_runs(*client, event.at),
             EventKind::Effect(request)
                 if request.id.is_some_and(|id| self.header.is_part_of_fill(request.client, id.step)) =>
@@ -140,14 +144,15 @@ impl Journal {
             ClientEvent::Requeued { .. } => self.client_mut(client).is_requeued = true,
             ClientEvent::Refused { cell } => self.on_refusal(client, self.client(client).operation, cell),
             ClientEvent::Work(WorkEvent::JobDone { id }) => self.on_job_done(client, id, moment),
-            ClientEvent::Finished { done } => self.on_finish(client, done),
+            ClientEvent::Finished { done } => self.on_finish(client, done, moment),
             ClientEvent::ResourceRequest { id: Some(id), .. } => self.client_mut(client).awaited = Awaited::Effect(id),
             // Of the requests that are not effects, only a commit is recorded.
             ClientEvent::ResourceRequest { id: None, .. } => self.client_mut(client).awaited = Awaited::Commit,
             ClientEvent::ResourceReply { accepted: true, .. } => self.acknowledge_request(client),
             ClientEvent::ResourceReply { accepted: false, .. } => self.client_mut(client).awaited = Awaited::Nothing,
             ClientEvent::ResourceTimeout { .. } => self.give_up_request(client),
-            // Of the lock events, only the release that has committed a transaction is recorded.
+            ClientEvent::Lock { event: LockEvent::AcquireFailed { .. }, .. } => self.note_lock_taken(client, true),
+            // Of the other lock events, only the release that has committed a transaction is recorded.
             ClientEvent::Lock { .. } => self.acknowledge_commit(client),
             ClientEvent::Step { .. }
             | ClientEvent::Work(_)
@@ -168,6 +173,13 @@ impl Journal {
         client.has_crashed = false;
         client.entry = entry;
         self.join(id, operation, started);
+        self.note_lock_taken(id, false);
+    }
+
+    fn note_lock_taken(&mut self, client: ClientId, is_taken: bool) {
+        if let Some(operation) = self.last_operation(client) {
+            operation.found_lock_taken = is_taken;
+        }
     }
 
     /// Notes that a client takes part in an operation.
@@ -178,6 +190,8 @@ impl Journal {
             clients: SmallVec::new(),
             is_reported_done: false,
             has_crashed: false,
+            last_end: None,
+            found_lock_taken: false,
             is_refused: false,
             denials: BTreeSet::new(),
         };
@@ -213,19 +227,21 @@ impl Journal {
         entry.is_acknowledged = true;
     }
 
-    fn on_finish(&mut self, client: ClientId, done: bool) {
+    fn on_finish(&mut self, client: ClientId, done: bool, moment: Moment) {
         self.client_mut(client).is_running = false;
         if let Some(operation) = self.last_operation(client) {
             operation.is_reported_done |= done;
+            operation.last_end = Some(moment);
         }
         self.give_up_commit(client);
     }
 
-    fn on_crash(&mut self, client: ClientId) {
+    fn on_crash(&mut self, client: ClientId, moment: Moment) {
         self.client_mut(client).has_crashed = true;
         let was_running = std::mem::take(&mut self.client_mut(client).is_running);
-        if let Some(operation) = self.last_operation(client) {
-            operation.has_crashed |= was_running;
+        if let Some(operation) = self.last_operation(client).filter(|_| was_running) {
+            operation.has_crashed = true;
+            operation.last_end = Some(moment);
         }
         self.give_up_request(client);
         self.give_up_commit(client);

@@ -1,11 +1,12 @@
-//! Decides the properties of the data from a journal: for each cell, for each operation, and then for the jobs.
+//! Decides the properties of the data from a journal: for each cell, for each operation, and then for the queues
+//! and the jobs.
 
 use locklab_history::{CellId, Header};
 
 use super::accounts::Accounting;
 use super::findings::{Findings, Presence};
 use super::journal::Journal;
-use super::{calls, cell, job, operation};
+use super::{calls, cell, job, message, operation};
 use crate::{Metrics, Property, Violation};
 
 /// The result of the accounting.
@@ -37,6 +38,7 @@ impl Settlement {
             ));
         }
         calls::settle(journal, &mut accounting, &mut findings);
+        message::settle(journal, &mut accounting, &mut findings);
         job::settle(journal, &mut accounting, &mut findings);
         findings.violations.retain(|violation| !is_only_waste(&journal.header, violation));
         findings.violations.sort_by_key(|violation| (violation.from, violation.event));

@@ -61,6 +61,7 @@ pub(super) fn rescue(report: &Report, history: &History) -> Text {
     };
     by_design.flatten().or_else(refusal).or_else(|| ended_session(report, history)).unwrap_or_else(|| match () {
         () if header.is_all_repeatable() => tr!("the work may be repeated"),
+        () if header.has_only_scheduled_work() => tr!("no other run overlapped it"),
         () if checks_every_update(report, header) => tr!("the store checked every update"),
         () => tr!("the data stayed intact by luck"),
     })

@@ -36,7 +36,7 @@ fn why_undecided(report: &Report) -> Text {
     } else if accounting.deferred_runs > 0 {
         tr!("work was skipped, and no later run did it before the end")
     } else if accounting.has_open_run {
-        tr!("the run was cut off before the job was done")
+        tr!("the run was cut off before the work was done")
     } else {
         tr!("the run ended too early for a verdict")
     }

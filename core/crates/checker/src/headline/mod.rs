@@ -9,7 +9,7 @@ mod violation;
 mod wait;
 mod work;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use locklab_history::{Header, History};
 use locklab_i18n::{Text, tr};
@@ -73,7 +73,7 @@ impl Report {
         let header = &history.header;
         let mut worst = BTreeMap::new();
         let is_excused = |property: &Property| *property == Property::NoWastedWork && header.wastes_only_with_faults;
-        let (waste, violated): (Vec<_>, Vec<_>) = self.violated_in_order().into_iter().partition(is_excused);
+        let (waste, violated): (Vec<_>, Vec<_>) = self.violated_in_order(header).into_iter().partition(is_excused);
         for property in violated {
             worst.entry(self.verdict_of(property, header).expect("it is violated")).or_insert(property);
         }
@@ -83,7 +83,10 @@ impl Report {
         }
         let describe = |(verdict, property)| {
             let failure = self.describe(property, history)?;
+            // A lock that keeps clients out, or in the wrong order, never endangered the data.
+            let only_delays = matches!(property, Property::Progress | Property::Available | Property::Fairness);
             Some(match verdict {
+                RunVerdict::NoDamage if only_delays => (verdict, tr!("{failure}, but the data is right", failure)),
                 RunVerdict::NoDamage => {
                     (verdict, tr!("{failure}, but {rescue}", failure, rescue = defense::rescue(self, history)))
                 }
@@ -107,17 +110,22 @@ impl Report {
     /// If that line counts them or adds them up, these are all of its property. Otherwise it names only the first.
     pub fn leading_violations(&self, header: &Header) -> Vec<&Violation> {
         let is_leading = |property: &Property| self.verdict_of(*property, header) == Some(self.run_verdict);
-        let Some(property) = self.violated_in_order().into_iter().find(is_leading) else { return Vec::new() };
+        let Some(property) = self.violated_in_order(header).into_iter().find(is_leading) else { return Vec::new() };
         let is_counted = property.is_accounted()
             || matches!(property, Property::NoFailedRequest | Property::NoWastedWork | Property::NoOverlap);
         self.verdict(property).violations().iter().take(if is_counted { usize::MAX } else { 1 }).collect()
     }
 
-    /// Returns the violated properties by [rank](Property::rank), except that an unobtainable lock comes first.
-    fn violated_in_order(&self) -> Vec<Property> {
-        let mut violated = Vec::from_iter(self.violated());
-        violated.sort_by_key(|it| (!matches!(it, Property::Progress | Property::Available), it.rank()));
-        violated
+    /// Returns the violated properties by [rank](Violation::rank). Of those that do no harm, an unobtainable lock
+    /// comes first.
+    fn violated_in_order(&self, header: &Header) -> Vec<Property> {
+        let mut violations = Vec::from_iter(&self.violations);
+        violations.sort_by_key(|violation| {
+            let is_unobtainable = matches!(violation.property, Property::Progress | Property::Available);
+            (!is_unobtainable, violation.rank(header), violation.property)
+        });
+        let mut seen = BTreeSet::new();
+        violations.into_iter().map(|violation| violation.property).filter(|property| seen.insert(*property)).collect()
     }
 
     /// Says how little a run without harm may mean.

@@ -35,6 +35,9 @@ impl Report {
             Property::NoCallIfRefused => first_of_several(violations.iter().filter_map(|it| refused_call(it, header)))?,
             Property::NoFailedRequest => failed_requests(violations.iter(), header)?,
             Property::NoLockLeftBehind => self.describe_leftover(first, header),
+            Property::NoMissedRun if first.is_lost_message() => {
+                first_of_several(violations.iter().filter_map(|it| lost_message(it, header)))?
+            }
             Property::NoMissedRun => self.missed_runs(history),
             Property::NoWastedWork => self.waste(header),
             Property::NoOverlap => work_wording::describe_work_overlaps(header, violations),
@@ -124,6 +127,11 @@ impl Report {
     }
 }
 
+fn lost_message(violation: &Violation, header: &Header) -> Option<Text> {
+    let name = header.operation_name(violation.effect.filter(|_| violation.is_lost_message())?.operation);
+    Some(tr!("{name}'s message was lost", name))
+}
+
 fn refused_call(violation: &Violation, header: &Header) -> Option<Text> {
     Some(tr!("{call} was made for a request that was refused", call = effect_name(header, violation.effect?)))
 }
@@ -144,6 +152,7 @@ fn failed_request(violation: &Violation, header: &Header) -> Option<Text> {
     Some(match violation.kind? {
         ViolationKind::WaitExhausted => tr!("{name} gave up waiting for the lock", name),
         ViolationKind::Rejected => tr!("{request} was rejected, and never took effect", request),
+        ViolationKind::RejectionIgnored => tr!("{request} was rejected, but {name} reported success", request, name),
         ViolationKind::TimedOut => tr!("{request} timed out", request),
         _ => tr!("{request} ended with an error", request),
     })

@@ -9,7 +9,9 @@ use crate::{Costs, Property, Report};
 /// Counts the failed requests and the skipped runs. If these facts lead the headline, a failure is named instead.
 pub(super) fn describe(report: &Report, history: &History, costs: &Costs, leads: bool) -> Vec<Text> {
     let harmful_failures = report.verdict(Property::NoFailedRequest).violations().len();
-    let failures = match report.failed_requests.len() > harmful_failures {
+    let lost_messages = &report.accounting.lost_messages;
+    let failed = report.failed_requests.iter().filter(|failure| !lost_messages.contains(&failure.operation));
+    let failures = match failed.count() > harmful_failures {
         true if leads => report.describe_failures(history),
         true => Some(tr!(
             "{n} of {total} operations was not completed" | "{n} of {total} operations were not completed",
@@ -19,7 +21,7 @@ pub(super) fn describe(report: &Report, history: &History, costs: &Costs, leads:
         false => None,
     };
     let skips = match report.accounting.acceptable_skips {
-        0 => costs.describe_skips().filter(|_| report.metrics.missed_runs == 0),
+        0 => costs.describe_skips().filter(|_| report.metrics.missed_runs == 0 && lost_messages.is_empty()),
         n => Some(tr!(
             "{n} run was never done, which the file accepts" | "{n} runs were never done, which the file accepts",
             n

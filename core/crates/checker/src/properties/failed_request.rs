@@ -30,7 +30,7 @@ pub struct FailedRequest {
 ///
 /// | The client stops because | Failure? |
 /// | --- | --- |
-/// | A guard rejects its write | Yes, also if it goes on without that write |
+/// | A guard rejects its write | Yes |
 /// | A server answers with an error, such as a deadlock, or does not answer in time | Yes |
 /// | Its wait for the lock has run out | Yes |
 /// | A limit refuses it, or would do so by then or in the end | No: the request is not valid |
@@ -39,7 +39,10 @@ pub struct FailedRequest {
 /// | Its repeatable work is rejected, and the store has a result already | No: it is a duplicate |
 /// | It notices that its lease has ended | No: that violates `no-overrun` if it noticed too late |
 ///
-/// The runs of a job are left to `no-missed-run`. Exercised once any other operation finishes.
+/// A client that goes on after a rejected update reports a success that it has not had. No fault or limit excuses
+/// that, but only a copy of the operation that makes the update.
+///
+/// The runs of a job, and a queue's messages, are left to `no-missed-run`. Exercised once any other operation finishes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FailedRequestMonitor {
     header: Header,
@@ -97,8 +100,11 @@ impl FailedRequestMonitor {
     }
 
     fn unexcused(&self) -> impl Iterator<Item = &FailedRequest> {
-        let failures = self.failures.iter();
-        failures.filter(|it| !self.has_fault || self.header.failures_without_faults.contains(&it.operation))
+        self.failures.iter().filter(|FailedRequest { operation, obstacle }| {
+            let needs_no_fault = !self.has_fault || self.header.failures_without_faults.contains(operation);
+            let client = &self.header.clients[usize::from(obstacle.clients[0].0)];
+            (needs_no_fault || is_ignored(obstacle)) && !self.header.has_messages(client)
+        })
     }
 
     fn on_client_event(&mut self, state: &RunState, client: ClientId, event: &ClientEvent) {
@@ -169,22 +175,25 @@ impl FailedRequestMonitor {
     fn on_finish(&mut self, client: ClientId, done: bool) {
         let Some(attempt) = self.attempts.remove(&client) else { return };
         self.exercised = true;
-        let obstacle = if done { attempt.dropped.into_values().next() } else { attempt.obstacle };
+        let ignored = attempt.dropped.into_values().next().map(|it| it.with_kind(ViolationKind::RejectionIgnored));
+        let obstacle = if done { ignored } else { attempt.obstacle };
         match obstacle {
-            Some(obstacle) if self.is_within_limits(client) => _ = self.given_up.insert(attempt.operation, obstacle),
+            Some(obstacle) if self.is_valid(&obstacle) => _ = self.given_up.insert(attempt.operation, obstacle),
             None if done => _ = self.answered.insert(attempt.operation),
             Some(_) | None => {}
         }
     }
 
-    /// Returns whether the data has room for each of the client's updates.
-    fn is_within_limits(&self, client: ClientId) -> bool {
-        self.header.clients[usize::from(client.0)].effects.iter().all(|update| {
-            let Some(cell) = update.step.cell else { return true };
-            let resource = self.header.resource_of(cell);
-            let value = self.values.get(&cell).cloned().unwrap_or_else(|| resource.initial_value());
-            resource.limit().is_none_or(|limit| limit.allows(&value, update.amount))
-        })
+    /// Returns whether the request that met `obstacle` claims a success, or the data has room for each of its updates.
+    fn is_valid(&self, obstacle: &Violation) -> bool {
+        let mut updates = self.header.clients[usize::from(obstacle.clients[0].0)].effects.iter();
+        is_ignored(obstacle)
+            || updates.all(|update| {
+                let Some(cell) = update.step.cell else { return true };
+                let resource = self.header.resource_of(cell);
+                let value = self.values.get(&cell).cloned().unwrap_or_else(|| resource.initial_value());
+                resource.limit().is_none_or(|limit| limit.allows(&value, update.amount))
+            })
     }
 
     fn on_end(&mut self) {
@@ -192,7 +201,7 @@ impl FailedRequestMonitor {
             let is_running = self.attempts.values().any(|attempt| attempt.operation == operation);
             let is_duplicate = obstacle.effect.is_some_and(|id| self.applied.contains(&id));
             // The holder for which it waited may have taken the last item since.
-            let is_valid = self.is_within_limits(obstacle.clients[0]);
+            let is_valid = self.is_valid(&obstacle);
             if is_valid && !is_running && !is_duplicate && !self.answered.contains(&operation) {
                 self.failures.push(FailedRequest { operation, obstacle });
             }
@@ -253,6 +262,10 @@ fn lock_obstacle(header: &Header, client: ClientId, reason: &LockFailure, tries:
             Some(ViolationKind::Error)
         }
     }
+}
+
+fn is_ignored(obstacle: &Violation) -> bool {
+    obstacle.kind == Some(ViolationKind::RejectionIgnored)
 }
 
 fn failure(state: &RunState, client: ClientId, kind: ViolationKind) -> Violation {

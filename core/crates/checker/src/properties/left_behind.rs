@@ -23,7 +23,7 @@ const CLOSING_TIME: Span = Span::from_secs(5);
 
 /// Violated if a *leftover*, an [abandoned](crate::UnusedReason) lease, does one of these:
 ///
-/// - It makes two scheduled runs in a row be skipped.
+/// - It makes two scheduled runs in a row be skipped, apart from the run in which its holder got it.
 /// - It stays for good, because the lock has no TTL.
 /// - It is still being renewed at the end, after the time at which it would have expired.
 /// - It stays on a pooled session, until the pooler closes that.
@@ -42,6 +42,8 @@ pub struct LeftBehindMonitor {
     clearances: Clearances,
     /// The period of each client that has a schedule.
     periods: Vec<Option<Span>>,
+    /// The number of the run that each client started last.
+    runs: BTreeMap<ClientId, u32>,
     exercised: bool,
     violated: bool,
     is_left_to_deadlock: bool,
@@ -55,6 +57,8 @@ pub struct LeftBehindMonitor {
 struct Leftover {
     /// The lease as its holder left it.
     lease: ActiveLease,
+    /// The number of the run in which the holder left it.
+    run: Option<u32>,
     since: Time,
     event: usize,
     is_renewed: bool,
@@ -81,6 +85,7 @@ impl LeftBehindMonitor {
             has_pooler: header.has_pooler,
             clearances: Clearances::new(header),
             periods: header.clients.iter().map(|client| client.every).collect(),
+            runs: BTreeMap::new(),
             exercised: false,
             violated: false,
             is_left_to_deadlock: false,
@@ -100,6 +105,7 @@ impl LeftBehindMonitor {
                 (None, Some(UnusedReason::Finished | UnusedReason::GaveUp | UnusedReason::Died)) => {
                     self.leftovers.push(Leftover {
                         lease: *lease,
+                        run: self.runs.get(&lease.holder).copied(),
                         since: state.now,
                         event: state.event_count.saturating_sub(1),
                         is_renewed: false,
@@ -131,6 +137,10 @@ impl LeftBehindMonitor {
                     leftover.is_back_in_pool |= leftover.lease.holder_crashed_at.is_some();
                 }
             }
+            ClientEvent::Started { run, .. } => {
+                self.update_leftovers(state);
+                self.runs.insert(client, *run);
+            }
             ClientEvent::Step { .. } | ClientEvent::Requeued { .. } => _ = self.refusals.remove(&client),
             ClientEvent::Finished { done: true } => {
                 self.leftovers.iter_mut().for_each(|leftover| _ = leftover.skips.remove(&client))
@@ -145,7 +155,11 @@ impl LeftBehindMonitor {
         let Some(lock) = self.refusals.remove(&client).filter(|_| period_of(client).is_some()) else { return };
         for leftover in self.leftovers.iter_mut().filter(|leftover| leftover.lease.lock == lock) {
             let ActiveLease { holder, holder_crashed_at, since, .. } = leftover.lease;
-            if !is_same_run(period_of, (holder, since), (client, state.now)) || holder_crashed_at.is_some() {
+            let is_holders_run = match holder_crashed_at {
+                Some(_) => period_of(holder) == period_of(client) && leftover.run == self.runs.get(&client).copied(),
+                None => is_same_run(period_of, (holder, since), (client, state.now)),
+            };
+            if !is_holders_run {
                 let skips = leftover.skips.entry(client).or_default();
                 *skips = skips.saturating_add(1);
                 leftover.most_skips = leftover.most_skips.max(*skips);

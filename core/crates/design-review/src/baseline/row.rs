@@ -15,7 +15,7 @@ use serde::Serialize;
 use super::{SLOW_WORK, Side, has_same_faults};
 use crate::expected::Expected;
 use crate::failure::Failure;
-use crate::report::{fault_names, safe_pause, stated_faults, title};
+use crate::report::{fault_names, stated_faults, title, tolerated_pause};
 use crate::schedule::allowed_lateness;
 use crate::{Assessment, Condition, Review};
 
@@ -128,7 +128,7 @@ impl<'a> Row<'a> {
         let is_new = |failure: &&Failure| {
             let is_known = |known: &Failure| is_covered((failure.harm, result.design), (known.harm, other.design));
             // A request that the store has rejected is no further harm beside the damage that it would have done.
-            let has_damage = other.failures.iter().any(|known| matches!(known.harm, Harm::Damage(_)));
+            let has_damage = other.failures.iter().any(|known| known.harm.is_damage());
             if failure.harm == Harm::FailedRequest && failure.trial.outcome.rejected && has_damage {
                 return false;
             }
@@ -189,7 +189,7 @@ fn margin(assessment: &Assessment, condition: Condition) -> Option<Span> {
     let (margins, mode) = (test_bed.margins?, condition.mode()?);
     let confirmed = |size: Span| if test_bed.survives(mode, size) { size } else { Span::ZERO };
     match mode {
-        FailureMode::Pause => Some(safe_pause(assessment).unwrap_or_default()),
+        FailureMode::Pause => Some(tolerated_pause(assessment).unwrap_or_default()),
         FailureMode::LongWork => (margins.renewal == RenewalMargin::Absent).then_some(margins.longest_work),
         FailureMode::ClockServer => margins.server_clock_jump.map(confirmed),
         FailureMode::ClockClient => margins.client_clock_jump.map(confirmed),
@@ -212,15 +212,15 @@ fn stated_size(design: &Design, condition: Condition) -> Option<Span> {
 /// A resource is known by its name or, if the other file has none of that name, by its kind.
 fn is_covered((harm, design): (Harm, &Design), (other, other_design): (Harm, &Design)) -> bool {
     use Target::Resource;
-    match (harm, other) {
-        (Harm::Damage(Resource(index)), Harm::Damage(Resource(other)))
-        | (Harm::HalfDone(Resource(index)), Harm::HalfDone(Resource(other)) | Harm::Damage(Resource(other))) => {
+    let target = |harm: Harm| if let Harm::HalfDone(target) = harm { Some(target) } else { harm.damaged() };
+    match (target(harm), target(other)) {
+        (Some(Resource(index)), Some(Resource(other_index))) if other.is_damage() || !harm.is_damage() => {
             let (resource, others) = (&design.scenario.resources[index], &other_design.scenario.resources);
             match others.iter().position(|it| it.cells == resource.cells) {
-                Some(namesake) => namesake == other,
-                None => others[other].kind == resource.kind,
+                Some(namesake) => namesake == other_index,
+                None => others[other_index].kind == resource.kind,
             }
         }
-        _ => harm == other,
+        _ => harm == other || (harm.is_damage() && harm.is_like(other)),
     }
 }

@@ -36,12 +36,16 @@ impl<'a> Tests<'a> {
         let adjusted = adjustment.apply(design).map_err(|reason| CellVerdict::NotApplicable { reason });
         let cannot_run = |reason| CellVerdict::NotTested { reason: Untested::Incompatible(reason) };
         let review = adjusted.and_then(|it| TestBed::for_comparison(it).map_err(cannot_run)).map(|test_bed| {
-            let mut review =
-                Review::of_conditions(test_bed, columns.iter().map(|(_, condition)| *condition), request.is_detailed);
-            let rigor = if request.is_standard() { Rigor::Runs } else { Rigor::SearchPasses };
-            while let Some(&task) = review.next_tests_of_current(rigor).first().filter(|_| !is_stopped()) {
-                let result = review.evaluate(task, &mut |_| is_stopped());
-                review.record(task, result);
+            let mut conditions = Vec::from_iter(columns.iter().map(|(_, condition)| *condition));
+            // One search moves the clocks of clients and servers, and belongs to the first of those columns.
+            let [clients, servers] = [FailureMode::ClockClient, FailureMode::ClockServer].map(Condition::Mode);
+            if !request.is_standard() && conditions.contains(&servers) && !conditions.contains(&clients) {
+                conditions.push(clients);
+            }
+            let mut review = Review::of_conditions(test_bed, conditions, request.is_detailed);
+            test(&mut review, if request.is_standard() { Rigor::Runs } else { Rigor::SearchWithoutFaults }, is_stopped);
+            if !request.is_standard() && deserves_search(review.current(), is_stopped) {
+                test(&mut review, Rigor::SearchAll, is_stopped);
             }
             review
         });
@@ -127,6 +131,28 @@ impl<'a> Tests<'a> {
             _ => finding.worst_run.as_deref().cloned(),
         }
     }
+}
+
+fn test(review: &mut Review, rigor: Rigor, is_stopped: &mut dyn FnMut() -> bool) {
+    while let Some(&task) = review.next_tests_of_current(rigor).first().filter(|_| !is_stopped()) {
+        let result = review.evaluate(task, &mut |_| is_stopped());
+        review.record(task, result);
+    }
+}
+
+/// Returns whether a design has a fault to search, and passes the runs under the main faults. It must pass those that
+/// are no columns too, or else a cell would depend on the columns beside it.
+fn deserves_search(assessment: &Assessment, is_stopped: &mut dyn FnMut() -> bool) -> bool {
+    let has_pass =
+        assessment.findings.iter().any(|finding| finding.condition.mode().is_some() && finding.harms.is_empty());
+    let Some(test_bed) = assessment.runnable().filter(|_| has_pass && !assessment.is_flawed()) else { return false };
+    let mut main =
+        Vec::from_iter(FailureMode::MAIN.into_iter().filter(|mode| !mode.has_long_work()).map(Condition::Mode));
+    main.sort_by_key(|condition| assessment.finding(*condition).is_none());
+    main.into_iter().all(|condition| match assessment.finding(condition) {
+        Some(finding) => finding.harms.is_empty(),
+        None => test_bed.evaluate_until(condition, &mut |it| is_stopped() || !it.harms.is_empty()).harms.is_empty(),
+    })
 }
 
 /// A request that fails without a fault is no outage if the store has rejected it.

@@ -39,13 +39,39 @@ pub(super) fn scope(review: &Review) -> Vec<Text> {
     let keeps_key = design.minimum_hold().is_some() && !design.is_scheduled_job();
     let latest = fixed.runnable().and_then(|test_bed| test_bed.next_run()).filter(|_| keeps_key);
     sentences.extend(latest.map(|latest| tr!("All requests for one run start within {latest}.", latest)));
-    let cut_short = [fixed, review.current()].into_iter().find(|assessment| !assessment.cut_short.is_empty());
-    sentences.extend(cut_short.and_then(|assessment| coverage(review, assessment)));
+    sentences.extend(searches_cut_short(review));
     sentences.extend(skipped_selection(review));
     if matches!(review.verdict(review.current()), Verdict::Safe | Verdict::NotJudged) {
         sentences.extend([assumed_timeout, longer_retry].iter().filter_map(|say| say(review.current())));
     }
     sentences
+}
+
+/// Says for which faults the search of any reported design was cut short, and of which if it is not all of them.
+fn searches_cut_short(review: &Review) -> Option<Text> {
+    let designs = Vec::from_iter(review.reported().into_iter().map(|id| &review.assessments[id]));
+    let conditions = Vec::from_iter(designs.iter().flat_map(|assessment| assessment.cut_short.iter().copied()));
+    let assessment = designs.iter().rfind(|assessment| !assessment.cut_short.is_empty())?;
+    let text = cut_short(review, assessment, &conditions)?;
+    Some(match (review.current().cut_short.is_empty(), designs[1..].iter().any(|it| !it.cut_short.is_empty())) {
+        (true, _) => tr!("{text} That is for the design with the advice.", text),
+        (false, false) if designs.len() > 1 => tr!("{text} That is for your design as it is.", text),
+        (false, _) => text,
+    })
+}
+
+fn cut_short(review: &Review, assessment: &Assessment, conditions: &[Condition]) -> Option<Text> {
+    if conditions.contains(&Condition::NoFault) {
+        return Some(tr!("The model checker's search was cut short, even without a fault."));
+    }
+    let (bounds, faults) = (bounds(review, assessment)?, names(review, assessment, conditions));
+    Some(tr!("The model checker's search covered {bounds}, but was cut short for {faults}.", bounds, faults))
+}
+
+fn bounds(review: &Review, Assessment { design, .. }: &Assessment) -> Option<Text> {
+    let fault = if review.has_selected_faults() { tr!("one of the selected faults") } else { tr!("one fault") };
+    let limit = Plan::new(&design.scenario, &design.lock).ok()?.max_delay_and_clock_step();
+    Some(tr!("two requests and {fault}, with delays and clock jumps of up to {limit}", fault, limit))
 }
 
 /// Names the timeout that ended the wait for a lost reply, if the file's clients would wait for good.
@@ -89,21 +115,20 @@ fn search_bounds(review: &Review, assessment: &Assessment) -> Option<Text> {
     if assessment.finding(Condition::NoFault).is_none_or(ConditionResult::has_damage) {
         return None;
     }
-    if assessment.cut_short.contains(&Condition::NoFault) {
-        return Some(tr!("The search for damage was cut short, even without a fault."));
+    if !assessment.cut_short.is_empty() {
+        return cut_short(review, assessment, &assessment.cut_short);
     }
     // Each fault may be one that does damage anyway, or that only the ordinary runs can inject.
     let test_bed = assessment.runnable()?;
-    if assessment.withstood.iter().all(|attack| *attack == Attack::NoFault || attack.options(test_bed).is_none()) {
+    if assessment
+        .withstood
+        .iter()
+        .all(|attack| matches!(attack, Attack::NoFault | Attack::LateStart) || attack.options(test_bed).is_none())
+    {
         return Some(tr!("The search for damage is complete for two requests without a fault."));
     }
-    let fault = if review.has_selected_faults() { tr!("one of the selected faults") } else { tr!("one fault") };
-    let limit = Plan::new(&assessment.design.scenario, &assessment.design.lock).ok()?.max_delay_and_clock_step();
-    let bounds = tr!("two requests and {fault}, with delays and clock jumps of up to {limit}", fault, limit);
-    Some(if !assessment.cut_short.is_empty() {
-        let faults = names(review, assessment, &assessment.cut_short);
-        tr!("The search for damage covered {bounds}, but was cut short for {faults}.", bounds, faults)
-    } else if !review.is_tested(assessment, &review.conditions) {
+    let bounds = bounds(review, assessment)?;
+    Some(if !review.is_tested(assessment, &review.conditions) {
         tr!("The model checker did not try all faults, because the verdict was already certain.")
     } else if assessment.findings.iter().any(ConditionResult::has_damage) {
         tr!("Where it found no damage, the search is complete for {bounds}.", bounds)

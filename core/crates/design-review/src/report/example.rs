@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use locklab_api::{CheckedRun, LoadedScenario};
 use locklab_checker::Property;
 use locklab_compare::FailureMode;
-use locklab_edits::Design;
 use locklab_edits::wording::join_with_and;
+use locklab_edits::{Design, work_time};
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
-use locklab_history::{ClientEvent, EventKind, LockEvent};
+
 use locklab_i18n::{Text, tr};
-use locklab_scenario::{FaultKind, ResourceSettings};
+use locklab_scenario::{ClientSettings, FaultKind, ResourceSettings, Scenario};
 use locklab_view::Scene;
 
 use super::risk::harm_phrase;
@@ -35,8 +35,8 @@ pub struct Contrast {
     /// Says that the work was shortened in that run, if it was.
     pub(super) after_work_note: Option<Text>,
     pub(super) condition: Condition,
-    /// The faults of the run.
-    faults: Vec<FaultKind>,
+    /// The scenario of the run that does harm.
+    pub scenario: Scenario,
 }
 
 impl Contrast {
@@ -46,12 +46,12 @@ impl Contrast {
         let before = run(&current.design, trial)?;
         let repeated = fixed.runnable().filter(|_| !std::ptr::eq(current, fixed)).and_then(|it| it.repeat(trial));
         let after = repeated.and_then(|repeated| run(&fixed.design, &repeated));
-        let faults = trial.scenario.faults.iter().map(|fault| fault.kind.clone()).collect();
+
         let [work_note, after_work_note] =
             [current, fixed].map(|design| trial.rival().and(design.runnable()?.work_limit).map(shortened_work));
         let notes = work_note.into_iter().chain(before.unchecked_tokens_note());
         let story = paragraph([story(current, failure, trial, &before)].into_iter().chain(notes));
-        Some(Contrast { story, before, after, after_work_note, condition, faults })
+        Some(Contrast { story, before, after, after_work_note, condition, scenario: trial.scenario.clone() })
     }
 
     /// Returns the pictures of the runs before and after the change, on one time axis.
@@ -66,7 +66,7 @@ impl Contrast {
     /// Returns whether the example has a fault like that of `mode`.
     pub(super) fn shows(&self, mode: FailureMode) -> bool {
         self.condition == Condition::Mode(mode)
-            || self.faults.iter().any(|fault| match fault {
+            || self.scenario.faults.iter().any(|fault| match &fault.kind {
                 FaultKind::Crash { .. } => Condition::Mode(mode).is_crash(),
                 FaultKind::Down { .. } => false,
                 other => mode.case().is_some_and(|(fault_type, _)| fault_type == other.fault_type()),
@@ -90,7 +90,7 @@ fn story(current: &Assessment, failure: &Failure, trial: &Trial, run: &CheckedRu
         result = tr!("two requests can {harm}", harm = harm_phrase(failure, design));
     }
     let mut circumstances = differences_from_file(design, trial);
-    circumstances.extend(added_retries(design, trial, run));
+    circumstances.extend(other_settings(design, trial));
     if let (Condition::LateStart, [holder, rival, ..]) = (failure.condition, &trial.scenario.clients[..]) {
         let [holder_lag, rival_lag, _] = schedule::lags(&trial.scenario);
         let delay = (rival.starts + holder_lag).since(holder.starts + rival_lag);
@@ -151,20 +151,32 @@ fn differences_from_file(design: &Design, trial: &Trial) -> Vec<Text> {
     added.chain(rival).chain(crowd).collect()
 }
 
-/// Names a client that asks for the lock again in this run, although the file's would give up.
-fn added_retries(design: &Design, trial: &Trial, run: &CheckedRun) -> Option<Text> {
-    let client = run.history.events.iter().find_map(|event| match event.kind {
-        EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::AcquireFailed { .. }, .. } } => {
-            let retries = trial.scenario.clients.get(usize::from(client.0))?.on_acquire_failure.is_retry();
-            (retries && !design.scenario.settings_of(trial.client_in_file(client)).on_acquire_failure.is_retry())
-                .then_some(client)
-        }
-        _ => None,
-    })?;
-    Some(tr!(
-        "{name} keeps asking for the lock, as later requests would",
-        name = run.history.header.client_name(client)
-    ))
+/// Returns a clause for each setting that the failure [needs](crate::fidelity), and that is not the file's.
+fn other_settings(design: &Design, trial: &Trial) -> Vec<Text> {
+    let (test, file) = (&trial.scenario, &design.scenario);
+    let retry = (test.lock.retry != file.lock.retry).then_some(test.lock.retry);
+    let timeout = test.lock.timeout.filter(|_| file.lock.timeout.is_none());
+    let mut clauses = Vec::from_iter(retry.map(|delay| tr!("clients retry every {delay}", delay)));
+    clauses.extend(timeout.map(|timeout| tr!("a request times out after {timeout}", timeout)));
+    if trial.rival().is_none() {
+        return clauses;
+    }
+    let has_own_limits = |client: &ClientSettings| {
+        file.clients.iter().any(|it| (it.wait, it.write_attempts) == (client.wait, client.write_attempts))
+    };
+    if !test.clients.iter().all(has_own_limits) {
+        clauses.push(tr!("waits and attempts allow for a third request"));
+    }
+    let mut queues = test.clients.iter().filter_map(|client| client.redelivery);
+    let other_queue = queues.find(|queue| file.clients.iter().all(|it| it.redelivery != Some(*queue)));
+    clauses.extend(other_queue.map(|queue| tr!("the queue delivers again {time} after a failure", time = queue.after)));
+    if let [_, rival, third, ..] = &test.clients[..]
+        && third.starts < test.clients[0].starts
+        && work_time(third) < work_time(rival)
+    {
+        clauses.push(tr!("{name} does less work", name = &third.name));
+    }
+    clauses
 }
 
 pub(crate) fn run(design: &Design, trial: &Trial) -> Option<CheckedRun> {

@@ -5,9 +5,10 @@ use locklab_edits::Design;
 use locklab_history::{ClientStep, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::DuplicateCost;
+use locklab_simulator::Plan;
 use locklab_view::document::TextTone;
 
-use super::margins::safe_pause;
+use super::margins::tolerated_pause;
 use super::proviso::conditions;
 use super::risk::{fault_names, harm_phrase, stated_faults};
 use super::unjudged;
@@ -77,8 +78,9 @@ pub(super) fn safety(review: &Review, assessment: &Assessment) -> Text {
 pub(crate) fn doubt(review: &Review, assessment: &Assessment) -> Option<Text> {
     Some(match review.doubt(assessment)? {
         Doubt::OutdatedRead => unjudged::obstacle(assessment)?,
-        Doubt::MissedFault(finding) if finding.condition.is_expected() => {
-            tr!("the faults in your file never took effect")
+        Doubt::IneffectiveFault(fault) => {
+            let header = Plan::new(&assessment.design.scenario, &assessment.design.lock).ok()?.header;
+            tr!("a fault in your file never took effect ({fault})", fault = locklab_api::fault_clause(fault, &header))
         }
         Doubt::MissedFault(finding) => {
             tr!(
@@ -122,7 +124,7 @@ fn at_risk(failure: &Failure, current: &Assessment, works: bool) -> Text {
     }
     let is_lease_outlasted =
         failure.condition == Condition::Mode(FailureMode::Pause) && failure.trial.outcome.overlapped;
-    let cause = match is_lease_outlasted.then(|| safe_pause(current)).flatten() {
+    let cause = match is_lease_outlasted.then(|| tolerated_pause(current)).flatten() {
         Some(margin) => tr!("a pause of over {margin}", margin),
         None => fault_names(&[failure.condition], design),
     };

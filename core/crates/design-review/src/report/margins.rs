@@ -12,12 +12,19 @@ use crate::schedule::allowed_lateness;
 use crate::{Assessment, Condition, TestBed};
 
 /// Returns the longest pause that is safe. A margin is computed from the lease alone, so runs must confirm it.
-pub(crate) fn safe_pause(assessment: &Assessment) -> Option<Span> {
+fn safe_pause(assessment: &Assessment) -> Option<Span> {
     let test_bed = assessment.runnable()?;
     let fails_without_faults =
         assessment.finding(Condition::NoFault).is_some_and(|finding| finding.result.has_wrong_data());
     let pause = test_bed.margins.filter(|margins| !margins.ran_out && !fails_without_faults)?.longest_pause;
     *assessment.safe_pause.get_or_init(|| test_bed.survives(FailureMode::Pause, pause).then_some(pause))
+}
+
+/// Returns the longest pause that does no harm. Between hosts on a schedule, that can be far longer than the lease.
+pub(crate) fn tolerated_pause(assessment: &Assessment) -> Option<Span> {
+    let (test_bed, of_lease) = (assessment.runnable()?, safe_pause(assessment)?);
+    let of_schedule = test_bed.time_between_ticks().map(Span::rounded_down).filter(|pause| *pause > of_lease);
+    Some(of_schedule.filter(|pause| test_bed.survives(FailureMode::Pause, *pause)).unwrap_or(of_lease))
 }
 
 pub(super) fn pause_margin(assessment: &Assessment) -> Option<Text> {

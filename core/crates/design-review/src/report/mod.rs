@@ -17,7 +17,7 @@ pub(crate) use interim::interim;
 mod listing;
 pub use listing::{DesignCode, Program};
 mod margins;
-pub(crate) use margins::safe_pause;
+pub(crate) use margins::tolerated_pause;
 mod outages;
 mod problem;
 pub use problem::Diagnosis;

@@ -98,7 +98,7 @@ fn doubt(review: &Review) -> Option<Text> {
         Doubt::UnreachedLimit(_) => {
             Some(tr!("Another limit always stops the requests first, so no two of them competed for the last place."))
         }
-        Doubt::MissedFault(_) | Doubt::NoVerdict(_) => None,
+        Doubt::IneffectiveFault(_) | Doubt::MissedFault(_) | Doubt::NoVerdict(_) => None,
     }
 }
 

@@ -1,14 +1,15 @@
 //! What "safe" rests on, where the file may describe less than the user's code does.
 
-use locklab_edits::{Design, can_repeat};
+use locklab_checker::Action;
+use locklab_edits::{Design, can_repeat, effect_steps};
 use locklab_history::{ClientStep, UpdateRule};
 use locklab_i18n::{Text, tr};
-use locklab_scenario::ResourceSettings;
+use locklab_scenario::{ResourceSettings, SkippedRun};
 
 use super::unjudged;
 use super::wording::data_name;
-use crate::Assessment;
 use crate::test_case::{Premise, never_plentiful};
+use crate::{Assessment, DeliveryWindow};
 
 /// A condition of the verdict "safe".
 pub(crate) struct Proviso {
@@ -28,7 +29,7 @@ pub(super) fn provisos(assessment: &Assessment) -> Vec<Proviso> {
     let read = outdated_input(assessment).or_else(|| read_before_atomic_update(assessment));
     let design = &assessment.design;
     let premises = assessment.failed_premises().into_iter().map(|premise| denial(premise, design));
-    premises.chain(read).chain(dropped_message(design)).chain(same_row(design)).chain(last_item(design)).collect()
+    premises.chain(read).chain(finite_deliveries(assessment)).chain(same_row(design)).chain(last_item(design)).collect()
 }
 
 /// A test that assumes more than the file says has failed.
@@ -70,7 +71,8 @@ fn denial(premise: Premise, design: &Design) -> Proviso {
 /// Under some fault, a request has acted on a value that it only reads, and that had changed.
 fn outdated_input(assessment: &Assessment) -> Option<Proviso> {
     let read = assessment.findings.iter().find_map(|finding| unjudged::in_names_of_file(finding, assessment))?;
-    Some(Proviso { clause: tr!("an outdated value of `{name}` does no harm", name = read.cell), hint: read.hint() })
+    let name = if let Action::Keep(entry) = &read.action { entry } else { &read.cell };
+    Some(Proviso { clause: tr!("an outdated value of `{name}` does no harm", name), hint: read.hint() })
 }
 
 /// `read counter, insert invoices, atomic counter` counts correctly, but may give two invoices one number. A read of a
@@ -100,15 +102,14 @@ fn read_before_atomic_update(assessment: &Assessment) -> Option<Proviso> {
     })
 }
 
-/// A busy try-lock is an answer, and so no failure. But whoever has a queue may expect another delivery.
-fn dropped_message(design: &Design) -> Option<Proviso> {
-    let scenario = &design.scenario;
-    (design.takes_lock() && scenario.clients.iter().any(|client| scenario.drops_message_if_busy(client))).then(|| {
-        Proviso {
-            clause: tr!("a message that finds the lock taken may be dropped"),
-            hint: tr!("With `wait = \"0s\"`, a client acknowledges a message that finds the lock taken. If yours \
-                 requeues it, write `wait = \"1ms\"`."),
-        }
+/// No test leaves work undone by a fault that outlasts the queue. That needs no saying if such work may be lost.
+fn finite_deliveries(assessment: &Assessment) -> Option<Proviso> {
+    let (design, DeliveryWindow(time)) = (&assessment.design, assessment.runnable()?.window?);
+    let may_lose_all = design.updated_resources().iter().all(|it| it.skipped_run == SkippedRun::Acceptable)
+        && design.writers().all(|client| effect_steps(client).len() <= 1);
+    (!may_lose_all).then(|| Proviso {
+        clause: tr!("no fault outlasts the queue's deliveries ({time})", time),
+        hint: tr!("To get through a longer fault, raise `deliveries` or the time between them."),
     })
 }
 

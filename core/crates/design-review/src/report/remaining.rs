@@ -1,7 +1,9 @@
 //! What can still happen to the advised design, and the finer limits of its tests.
 
+use locklab_checker::Harm;
 use locklab_compare::CellVerdict;
 use locklab_edits::fix::{Caveat, Problem, Symptom, TrialRun, find_for_run};
+use locklab_edits::role::roles;
 use locklab_edits::wording::{instructions, missed_run};
 use locklab_edits::{Design, Edit, LockRepair, MisplacedStep};
 use locklab_history::ClientStep;
@@ -11,7 +13,7 @@ use locklab_scenario::ResourceStore;
 
 use super::headline::{doubt, safety};
 use super::proviso::conditions;
-use super::risk::fault_names;
+use super::risk::{fault_names, lock_failure_phrase};
 use super::wording::{database_name, list, paragraph, title};
 use crate::failure::Failure;
 use crate::review::{State, Step};
@@ -64,11 +66,23 @@ pub(super) fn lines(review: &Review) -> Vec<Text> {
     let design = &advised.design.adopted();
     let risks = advised.risks().into_iter().map(|risk| tr!("{result}.", result = risk.clause(design).capitalized()));
     risks
+        .chain(lock_failures(advised))
         .chain(degradation(design))
         .chain(lock_defect(design))
         .chain(kept_mistakes(advised))
         .chain(blocking(advised))
         .collect()
+}
+
+/// Names the faults under which only the lock has failed.
+fn lock_failures(assessment: &Assessment) -> Vec<Text> {
+    let sentences = [Harm::Unavailable, Harm::LockFailure].into_iter().filter_map(|harm| {
+        let findings = assessment.findings.iter().filter(|finding| finding.lock_failure == Some(harm));
+        let conditions = Vec::from_iter(findings.map(|finding| finding.condition));
+        let cause = (!conditions.is_empty()).then(|| fault_names(&conditions, &assessment.design).capitalized())?;
+        Some(tr!("{cause} can {harm}, in runs that do no damage.", cause, harm = lock_failure_phrase(harm)))
+    });
+    sentences.collect()
 }
 
 /// A needless wait or skip in the user's own run is no harm, but may be what the user has come for.
@@ -131,7 +145,7 @@ pub(super) fn not_modelled(assessment: &Assessment) -> Vec<Text> {
 /// Names the mistakes that no edit has repaired, because they damage nothing or because their edit is ruled out.
 fn kept_mistakes(fixed: &Assessment) -> Vec<Text> {
     let (design, mut mistakes) = (&fixed.design, Vec::new());
-    if design.with([&Edit::SameLock]).scenario != design.scenario {
+    if roles(design).len() > 1 && design.with([&Edit::SameLock]).scenario != design.scenario {
         mistakes.push(tr!("Not all writers take the same lock, so do not rely on it for anything else."));
     }
     let moves = [MisplacedStep::Read, MisplacedStep::Write, MisplacedStep::Commit].map(Edit::MoveInside);

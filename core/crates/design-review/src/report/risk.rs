@@ -95,28 +95,35 @@ pub(crate) fn harm_phrase(Failure { harm, trial, .. }: &Failure, design: &Design
         Harm::Damage(Target::Call) if violated.contains(&Property::NoCallIfRefused) => {
             tr!("make the third-party call for a request that is refused")
         }
-        Harm::Damage(Target::Call) if violated.contains(&Property::ExactlyOnce) => tr!("repeat the third-party call"),
+        Harm::Repeat(Target::Call) => tr!("repeat the third-party call"),
         Harm::Damage(Target::Call) => match design.updated_resources().into_iter().find(|it| it.kind.is_balance()) {
             Some(resource) => tr!("make third-party calls for more than {name} holds", name = data_name(resource)),
             None => tr!("make more third-party calls than the data allows"),
         },
-        Harm::Damage(Target::Resource(index)) => {
+        Harm::Damage(Target::Resource(index)) | Harm::Repeat(Target::Resource(index)) => {
             // With further damage, the violations may be those of something else.
-            let is_only_damage = trial.outcome.harms.iter().filter(|it| matches!(it, Harm::Damage(_))).count() == 1;
+            let is_only_damage = trial.outcome.harms.iter().all(|it| !it.is_damage() || it.damaged() == harm.damaged());
             damage(&design.scenario.resources[index], if is_only_damage { violated } else { &[] })
         }
         Harm::Stuck => tr!("leave the lock stuck for good"),
         Harm::LeftBehind => tr!("keep the lock taken when nobody uses it"),
         Harm::FailedRequest => tr!("make a valid request fail"),
-        Harm::MissedRun => tr!("leave a run of the job undone"),
+        Harm::MissedRun if design.is_job() => tr!("leave a run of the job undone"),
+        Harm::MissedRun => tr!("lose a message from the queue"),
+        Harm::HalfDone(_) if !violated.contains(&Property::AllOrNothing) => {
+            tr!("make a request report success for an update that was rejected")
+        }
         Harm::HalfDone(_) if design.is_job() => tr!("leave the job unfinished"),
         Harm::HalfDone(Target::Call) => tr!("lose the third-party call"),
         Harm::HalfDone(_) => tr!("leave a request half done"),
         Harm::Waste if design.any_kind(ResourceKind::is_filled_on_miss) => tr!("cause a needless rebuild of the cache"),
         Harm::Waste => tr!("cause duplicate work"),
-        Harm::Unavailable => tr!("keep every client from getting the lock"),
-        Harm::LockFailure => tr!("break the lock"),
+        Harm::Unavailable | Harm::LockFailure => lock_failure_phrase(*harm),
     }
+}
+
+pub(super) fn lock_failure_phrase(harm: Harm) -> Text {
+    if harm == Harm::Unavailable { tr!("keep every client from getting the lock") } else { tr!("break the lock") }
 }
 
 fn damage(resource: &ResourceSettings, violated: &[Property]) -> Text {

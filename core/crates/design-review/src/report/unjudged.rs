@@ -34,7 +34,7 @@ pub(super) fn in_names_of_file(finding: &ConditionResult, assessment: &Assessmen
     let (mut read, trial) = (finding.outdated_read()?.clone(), finding.unjudged_run.as_ref()?);
     let target = match &mut read.action {
         Action::Call => None,
-        Action::Fill(target) | Action::Update(target) => Some(target),
+        Action::Fill(target) | Action::Keep(target) | Action::Update(target) => Some(target),
     };
     for cell in [&mut read.cell].into_iter().chain(target) {
         if let Some(name) = trial.cell_in_file(&assessment.design.scenario, &read.reader, cell) {

@@ -39,8 +39,8 @@ pub struct Scope {
 pub(crate) enum Rigor {
     /// The ordinary runs. A design that fails without a fault gets no faults.
     Runs,
-    /// As for a verdict: the model checker also attacks a design that has passed them all.
-    SearchPasses,
+    /// The model checker also attacks it without a fault.
+    SearchWithoutFaults,
     /// Each condition gets its runs and its search, whatever has failed under the others.
     SearchAll,
 }
@@ -124,11 +124,11 @@ impl Review {
                 self.run(DesignId::Current, depth, conditions)?;
             }
             match rigor {
-                Rigor::SearchPasses if self.current().failures().is_empty() => {
-                    self.attack(DesignId::Current, conditions)
+                Rigor::SearchWithoutFaults if !self.current().is_flawed() => {
+                    self.attack(DesignId::Current, &conditions[..1])
                 }
                 Rigor::SearchAll => self.attack(DesignId::Current, conditions),
-                Rigor::Runs | Rigor::SearchPasses => Continue(()),
+                Rigor::Runs | Rigor::SearchWithoutFaults => Continue(()),
             }
         });
         tests.break_value().map(|Pending(tasks)| tasks).unwrap_or_default()

@@ -38,12 +38,14 @@ impl Review {
     fn record_model_check(&mut self, id: DesignId, attack: Attack, checked: Checked) {
         let assessment = &mut self.assessments[id];
         match checked {
-            Checked::Confirmed | Checked::NoDamage => {}
+            Checked::Confirmed => {}
             Checked::Refuted(trial) if self.conditions.contains(&attack.condition_of(&trial)) => {
                 return self.finding_mut(id, attack.condition_of(&trial)).add_harmful(&trial);
             }
             // A counterexample with a fault that the user has left out ends the search too.
-            Checked::CutShort | Checked::Refuted(_) => assessment.cut_short.push(attack.condition()),
+            Checked::CutShort | Checked::NoDamage | Checked::Refuted(_) => {
+                assessment.cut_short.push(attack.condition())
+            }
         }
         assessment.withstood.push(attack);
     }
@@ -54,7 +56,7 @@ impl Review {
         let earlier = self.conditions.iter().take_while(|other| **other != condition);
         let place = earlier.filter(|other| assessment.finding(**other).is_some()).count();
         if assessment.finding(condition).is_none() {
-            assessment.findings.insert(place, ConditionResult::new(condition));
+            assessment.findings.insert(place, ConditionResult::new(condition, &assessment.design));
         }
         &mut assessment.findings[place]
     }

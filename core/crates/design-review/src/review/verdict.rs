@@ -1,13 +1,14 @@
 //! What the tests of a design add up to.
 
-use locklab_scenario::ResourceSettings;
+use locklab_compare::sweep::FAULTY_CLIENT;
+use locklab_scenario::{FaultKind, ResourceSettings};
 use serde::Serialize;
 
 use super::Review;
-use crate::condition::Group;
+
 use crate::failure::{Failure, Risk};
 use crate::test_case::unreached_limit;
-use crate::{Assessment, Condition, ConditionResult};
+use crate::{Assessment, ConditionResult};
 
 /// The answer to "is this design right?".
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -29,7 +30,9 @@ pub enum Verdict {
 pub(crate) enum Doubt<'a> {
     /// A request acts on an outdated read, without any other fault than the file's.
     OutdatedRead,
-    /// All faults of the file, or all selected ones, never took effect. This is the first of them.
+    /// This fault of the file took effect in no test.
+    IneffectiveFault(&'a FaultKind),
+    /// None of the selected faults took effect. This is the first of them.
     MissedFault(&'a ConditionResult),
     /// A run under this condition had no verdict.
     NoVerdict(&'a ConditionResult),
@@ -60,7 +63,7 @@ impl Review {
     pub(crate) fn doubt<'a>(&self, assessment: &'a Assessment) -> Option<Doubt<'a>> {
         let tests = assessment.runnable()?.workloads.iter().map(|workload| &workload.scenario);
         self.doubt_as_described(assessment)
-            .or_else(|| missed_fault(assessment, |condition| condition.mode().is_some()))
+            .or_else(|| missed_fault(assessment))
             .or_else(|| assessment.findings.iter().find(|finding| finding.is_open()).map(Doubt::NoVerdict))
             .or_else(|| unreached_limit(&assessment.design.scenario, tests).map(Doubt::UnreachedLimit))
     }
@@ -69,14 +72,21 @@ impl Review {
     pub(crate) fn doubt_as_described<'a>(&self, assessment: &'a Assessment) -> Option<Doubt<'a>> {
         let mut expected = assessment.findings.iter().filter(|finding| finding.condition.is_expected());
         (assessment.unjudged().map(|_| Doubt::OutdatedRead))
-            .or_else(|| missed_fault(assessment, |condition| condition.group() == Group::Own))
+            .or_else(|| ineffective_fault(assessment).map(Doubt::IneffectiveFault))
             .or_else(|| expected.find(|finding| finding.is_open()).map(Doubt::NoVerdict))
     }
 }
 
 /// Edits may put a design out of a fault's reach, so this is asked only of the current design.
-fn missed_fault(assessment: &Assessment, is_member: fn(Condition) -> bool) -> Option<Doubt<'_>> {
-    let mut findings = assessment.findings.iter().filter(|finding| is_member(finding.condition));
+fn ineffective_fault(assessment: &Assessment) -> Option<&FaultKind> {
+    let effective = Vec::from_iter(assessment.findings.iter().flat_map(|finding| &finding.effective_faults));
+    let mut stated = assessment.design.scenario.faults.iter().map(|fault| &fault.kind);
+    stated.find(|kind| assessment.design.edits.is_empty() && !effective.contains(&&kind.with_client(FAULTY_CLIENT)))
+}
+
+/// The same for the faults that the review adds.
+fn missed_fault(assessment: &Assessment) -> Option<Doubt<'_>> {
+    let mut findings = assessment.findings.iter().filter(|finding| finding.condition.mode().is_some());
     let is_empty = assessment.design.edits.is_empty() && findings.clone().all(|finding| finding.result.runs == 0);
     findings.next().filter(|_| is_empty).map(Doubt::MissedFault)
 }

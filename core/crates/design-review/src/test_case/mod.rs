@@ -6,8 +6,8 @@
 //!
 //! 1. **It may add requests.** Each [`Role`] is in turn the *holder*, which suffers the faults, and meets each of its
 //!    [`Rival`]s. An added request has the steps and settings of one of the file's clients. Further requests are
-//!    represented by their consequences: a rival that gives up comes again, and a repeat stands for the workers of a
-//!    visibility timeout. Limits on waits and attempts are judged with the file's own clients, in a `Crowd`.
+//!    represented by their consequences: a rival that gives up comes later instead, and a repeat stands for the
+//!    workers of a visibility timeout. Limits on waits and attempts are judged with the file's clients, in a `Crowd`.
 //! 2. **It may make requests faster**, and a `Workload` then chooses their times and faults.
 //! 3. **It may start from less stock, funds or room for rows**, but only from an amount that repeating the file's
 //!    operations can reach. Only a late release, which harms the next two requests, may start one operation before the
@@ -19,10 +19,12 @@
 //! - **Operations keep their identities.** One is repeated only if it is a job, if a queue delivers it, or if the file
 //!   names it. A job's record and its operation go together.
 //! - **A job keeps its hosts.** A run that leaves it undone is made again with the file's other [host](Hosts).
+//! - **A host keeps its schedule.** It starts at its ticks, unless lateness is the fault, and repeats no old tick.
 //! - **A key means what its placeholders say.** A request with other cells takes the keys of those cells.
 //!
 //! Two requests may share any one or two cells and no other, in any of the roles that the cells of its resource have.
-//! The one exception is stated with `belongs_to`. Nothing is concluded from names, kinds or equal numbers.
+//! The exceptions are `belongs_to`, and that a row brings its cached copy along. Nothing is concluded from names or
+//! equal numbers.
 //!
 //! Copies of one operation use the same rows. So if only they change a status, a test in which another request changes
 //! it with other rows has a [`Premise`], and gives no verdict.

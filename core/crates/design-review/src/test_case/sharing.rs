@@ -44,8 +44,8 @@ impl Sharing {
         (!shared.is_empty()).then_some(Sharing(shared))
     }
 
-    /// Shares these cells, and those to which they belong. Returns `None` if a different operation cannot: because one
-    /// of them is the record of a job, or because one cell would have to be two.
+    /// Shares these cells, their caches, and those to which they belong. Returns `None` if a different operation
+    /// cannot: because one of them is the record of a job, or because one cell would have to be two.
     pub fn only(file: &Scenario, cells: &[SharedCell]) -> Option<Sharing> {
         let (mut shared, mut open) = (Vec::new(), cells.to_vec());
         while let Some(next) = open.pop() {
@@ -61,6 +61,9 @@ impl Sharing {
             shared.push(next);
             let parents = file.parent_of(next.cell).zip(file.parent_of(next.known_as));
             open.extend(parents.map(|(cell, known_as)| SharedCell { cell, known_as }));
+            if next.cell == next.known_as {
+                open.extend(caches_of(file, next.cell).map(|cell| SharedCell { cell, known_as: cell }));
+            }
         }
         Some(Sharing(shared))
     }
@@ -91,6 +94,16 @@ impl Sharing {
         // It has done its part, and says nothing about the new cells.
         scenario.resources.iter_mut().for_each(|resource| resource.belongs_to.clear());
     }
+}
+
+/// Iterates over the cache entries that are written by a client which also updates `source`. Two requests for one row
+/// have one copy of it.
+fn caches_of(file: &Scenario, source: CellId) -> impl Iterator<Item = CellId> {
+    let is_cache = |cell: &CellId| file.resources[file.resource_index(*cell)].kind.is_filled_on_miss();
+    let writers = file.clients.iter().filter(move |client| !is_cache(&source) && file.updates(client, source));
+    writers.flat_map(move |client| {
+        file.cells_of(client).into_iter().filter(move |it| is_cache(it) && file.updates(client, *it))
+    })
 }
 
 /// Replaces placeholders in the keys and the operation of the second client of `scenario`.

@@ -79,7 +79,7 @@ impl Problem {
     fn kind_of_data(self, design: &Design) -> Option<ResourceKind> {
         let kinds = Vec::from_iter(design.updated_resources().into_iter().map(|resource| resource.kind));
         match self.symptom {
-            Symptom::Harm(Harm::Damage(target) | Harm::HalfDone(target)) => match target {
+            Symptom::Harm(Harm::Damage(target) | Harm::Repeat(target) | Harm::HalfDone(target)) => match target {
                 Target::Resource(index) => Some(design.scenario.resources[index].kind),
                 Target::Call => kinds.into_iter().find(|kind| kind.has_shared_runs()),
             },

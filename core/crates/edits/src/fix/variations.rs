@@ -52,7 +52,7 @@ impl Variation {
         let effects = design.scenario.clients.iter().map(|client| effect_steps(client).len() as u32).max();
         let crashes = (1..=effects.unwrap_or(0)).map(Variation::CrashAfterEffect);
         let longer = [LongerFaults, LongerFaultsAndLaterRivals, LongerPausesInWork];
-        let longer = longer.into_iter().filter(move |_| harm <= Harm::LeftBehind);
+        let longer = longer.into_iter().filter(move |_| harm.is_lasting());
         [Same, EarlierRivals, LaterRivals, CrashAfterCommit, LostReply].into_iter().chain(crashes).chain(longer)
     }
 

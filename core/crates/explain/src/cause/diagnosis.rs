@@ -32,6 +32,7 @@ impl<'a> Analysis<'_, 'a> {
             Property::NoForeignRelease => {
                 self.breach_at(violation.event).or_else(|| circumstance::blame_operator(self.trace, violation.event))
             }
+            Property::NoMissedRun if violation.is_lost_message() => self.explain_lost_message(violation),
             Property::NoMissedRun if self.report.misses_only_starts() => {
                 let claim = unstarted::explain(self.trace, &self.report.accounting.unstarted)?;
                 Some(CauseKind::NoClient.at(*claim.faults.iter().max()?, claim))

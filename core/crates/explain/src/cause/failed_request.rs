@@ -20,6 +20,10 @@ impl<'a> Analysis<'_, 'a> {
         let Some(request) = trace.request_at(violation.event) else {
             return Some(CauseKind::FailedRequest.at(violation.event, describe_timeout(trace.name(client))));
         };
+        if violation.kind == Some(ViolationKind::RejectionIgnored) {
+            let claim = tr!("{name} went on after its update was rejected.", name = trace.name(client));
+            return Some(CauseKind::FailedRequest.at(violation.event, claim).adding(describe_conflict(trace, request)));
+        }
         let lock_failure = match Reason::of(trace, self.report, request) {
             _ if violation.kind != Some(ViolationKind::Rejected) => None,
             Reason::LeaseEnded(hold) => self.explain_missing_lease(hold, violation.event),

@@ -206,7 +206,7 @@ fn rest_of_attempt(trace: &Trace, owner: ClientId, start: usize) -> Option<Range
 }
 
 /// Describes an event that can keep a client from making its next effect.
-fn describe_obstacle(trace: &Trace, owner: ClientId, kind: &EventKind) -> Option<Text> {
+pub fn describe_obstacle(trace: &Trace, owner: ClientId, kind: &EventKind) -> Option<Text> {
     let name = trace.name(owner);
     match kind {
         EventKind::Fault(FaultEvent::Crashed { client }) if *client == owner => Some(tr!("{name} crashed", name)),

@@ -74,7 +74,7 @@ impl<'a> Analysis<'_, 'a> {
     }
 
     /// Finds what kept `client` from the lock during `range`: a lease, its own way of acquiring, or the servers.
-    fn find_obstacle(&self, client: ClientId, lock: LockId, range: Range<usize>) -> Option<TracedCause<'a>> {
+    pub fn find_obstacle(&self, client: ClientId, lock: LockId, range: Range<usize>) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let leftover =
             self.leftover_at_further_row(client, lock, &range).or_else(|| longest_leftover(trace, lock, &range));

@@ -24,6 +24,7 @@ mod half_done;
 mod limit;
 mod liveness;
 mod lock_gap;
+mod lost_message;
 mod repetition;
 mod safety;
 mod slow_request;

@@ -47,7 +47,7 @@ impl<'a> Analysis<'_, 'a> {
         let violations = verdicts.flat_map(|(_, verdict)| verdict.violations().iter().take(MAX_TRACED));
         let verdict = |it| RunVerdict::of_violation(it, self.trace.header).unwrap_or(RunVerdict::LockFailed);
         let mut violations = Vec::from_iter(violations.map(|violation| (verdict(violation), violation)));
-        violations.sort_by_key(|(verdict, violation)| (*verdict, violation.property.rank()));
+        violations.sort_by_key(|(verdict, violation)| (*verdict, violation.rank(self.trace.header)));
         violations
     }
 

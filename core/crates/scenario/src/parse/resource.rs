@@ -39,7 +39,7 @@ pub(super) const KEYS: &[Key] = &[
         tr!("The initial state of a status, followed by the rival states to which it can change.")
     }),
     Key::optional("skipped_run", ValueType::Keyword(|| keywords(&SKIPPED_RUNS)), || {
-        tr!("What becomes of the work of a job's run that has no effect.")
+        tr!("What becomes of the work of a job's run, or of a queue's message, that has no effect.")
     }),
     Key::optional("expires_after", ValueType::Duration, || tr!("How long a cache entry lasts after it is written.")),
     Key::optional("cells", ValueType::OneOrMore(&ValueType::String), || {
@@ -171,12 +171,14 @@ fn resource(fields: &Fields, diagnostics: &mut Diagnostics) -> ResourceSettings 
 /// Parses the keys that only one kind of resource has.
 fn read_keys_of_kind(settings: &mut ResourceSettings, fields: &Fields, diagnostics: &mut Diagnostics) {
     fields.report(fields.keys().into_iter().filter_map(|key| rules::kind::key_suits(key, settings.kind)), diagnostics);
+    settings.skipped_run = fields.one_of("skipped_run", &SKIPPED_RUNS, diagnostics).unwrap_or_default();
     match settings.kind {
-        ResourceKind::Register | ResourceKind::Stock | ResourceKind::Work => {}
+        ResourceKind::Register
+        | ResourceKind::Stock
+        | ResourceKind::Work
+        | ResourceKind::Job
+        | ResourceKind::TimedJob => {}
         ResourceKind::Ledger => settings.bound = bound(settings.kind, fields, diagnostics),
-        ResourceKind::Job | ResourceKind::TimedJob => {
-            settings.skipped_run = fields.one_of("skipped_run", &SKIPPED_RUNS, diagnostics).unwrap_or_default()
-        }
         ResourceKind::Rows => {
             settings.bound = bound(settings.kind, fields, diagnostics);
             settings.unit = fields.text("unit", diagnostics);

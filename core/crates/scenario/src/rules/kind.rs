@@ -8,13 +8,12 @@ use super::{name, work};
 use crate::config::{Place, Problem};
 use crate::{ClientSettings, ResourceSettings, ResourceStore, SkippedRun};
 
-const OWNERS: [(&str, ResourceKind); 7] = [
+const OWNERS: [(&str, ResourceKind); 6] = [
     ("minimum", ResourceKind::Ledger),
     ("limit", ResourceKind::Rows),
     ("unit", ResourceKind::Rows),
     ("unique_index", ResourceKind::Rows),
     ("states", ResourceKind::Status),
-    ("skipped_run", ResourceKind::Job),
     ("expires_after", ResourceKind::Cache),
 ];
 
@@ -31,11 +30,14 @@ pub(crate) fn settings(resource: &ResourceSettings) -> Vec<Problem> {
         ("unit", resource.unit.is_some()),
         ("unique_index", resource.unique_index),
         ("states", !resource.states.is_empty()),
-        ("skipped_run", resource.skipped_run != SkippedRun::Lost),
         ("expires_after", resource.expires_after.is_some()),
     ];
     let stated = keys.into_iter().filter(|(_, is_stated)| *is_stated);
     let mut problems: Vec<Problem> = stated.filter_map(|(key, _)| key_suits(key, resource.kind)).collect();
+    if resource.skipped_run == SkippedRun::DoneByNext && !resource.kind.has_shared_runs() {
+        let problem = Problem::at_value("skipped_run", tr!("only a job has a next run"));
+        problems.push(problem.hint(tr!("if a queue's message may be lost, write `skipped_run = \"acceptable\"`")));
+    }
     match resource.kind {
         ResourceKind::Register | ResourceKind::Stock | ResourceKind::Job | ResourceKind::TimedJob => {}
         ResourceKind::Ledger => problems.extend(minimum(resource)),

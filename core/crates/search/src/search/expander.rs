@@ -95,11 +95,14 @@ impl Expander<'_> {
         self.lane.properties.iter().all(|result| self.cannot_improve(result, world) || is_secured(result.property))
     }
 
-    /// Returns whether the rest of this run is known to keep a property: no run of a job is left to be missed.
+    /// Returns whether the rest of this run is known to keep a property: no run of a job, and no message, is left to
+    /// be missed.
     fn cannot_violate(&self, property: Property, world: &CheckedWorld) -> bool {
-        let series = self.lane.plan.clients.iter().map(|it| (it.worker.requests.series.first, it.worker.runs));
-        let jobs = series.filter(|(first, _)| first.job().is_some());
-        let mut runs = jobs.flat_map(|(first, runs)| (1..=runs).map(move |run| first.with_number(run)));
+        let (clients, header) = (&self.lane.plan.clients, &self.lane.plan.header);
+        let owing =
+            clients.iter().zip(&header.clients).filter(|(_, it)| it.first_job_run.is_some() || header.has_messages(it));
+        let series = owing.map(|(it, _)| (it.worker.requests.series.first, it.worker.runs));
+        let mut runs = series.flat_map(|(first, runs)| (1..=runs).map(move |run| first.with_number(run)));
         property == Property::NoMissedRun && runs.all(|run| world.sink().checker.has_taken_effect(run))
     }
 

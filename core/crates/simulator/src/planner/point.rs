@@ -2,7 +2,7 @@
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
-use locklab_history::{Access, ClientEvent, EventKind, History, LockEvent};
+use locklab_history::{Access, ClientEvent, ClientStep, EventKind, History, LockEvent, Phase};
 use locklab_scenario::{FaultKind, FaultTime, MessageDirection};
 
 /// An event at which a fault can be injected.
@@ -16,6 +16,8 @@ pub struct InjectionPoint {
     pub phase: ClientPhase,
     /// The message that is in flight, if any.
     pub activity: Activity,
+    /// Whether the event is part of a lease's renewal.
+    pub is_renewal: bool,
 }
 
 /// The client's progress at an injection point.
@@ -36,7 +38,7 @@ pub enum ClientPhase {
 pub enum Activity {
     /// The client sent a command to a server.
     Sent,
-    /// The client sent an update to the resource.
+    /// The client sent a request to the resource, or is about to.
     SentToResource,
     /// A server executed the client's command and has not yet replied.
     Executed,
@@ -66,7 +68,7 @@ pub fn injection_points(history: &History, client: ClientId) -> Vec<InjectionPoi
         phase = next_phase(phase, &event.kind);
         if let Some((trigger, occurrence)) = trigger {
             let at = FaultTime { trigger, occurrence, delay: Span::ZERO };
-            points.push(InjectionPoint { at, time: event.at, phase, activity });
+            points.push(InjectionPoint { at, time: event.at, phase, activity, is_renewal: is_renewal(&event.kind) });
         }
     }
     points
@@ -82,9 +84,23 @@ fn activity(kind: &EventKind, target: ClientId) -> Option<Activity> {
             ClientEvent::ResourceRequest { access, .. } if access.is_effect() || *access == Access::Commit => {
                 Activity::SentToResource
             }
+            // No trigger names the sending of these.
+            ClientEvent::Step { step: ClientStep::Read { .. } | ClientStep::Begin } => Activity::SentToResource,
             _ => Activity::Other,
         }),
         _ => None,
+    }
+}
+
+fn is_renewal(kind: &EventKind) -> bool {
+    match kind {
+        EventKind::Sent { phase, .. } | EventKind::Executed { phase, .. } | EventKind::Received { phase, .. } => {
+            *phase == Phase::Renew
+        }
+        EventKind::Client { event: ClientEvent::Lock { event, .. }, .. } => {
+            matches!(event, LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. })
+        }
+        _ => false,
     }
 }
 

@@ -132,6 +132,7 @@ impl Builder<'_> {
         let result = match request.fault {
             Some(MessageFault::Lost) => tr!("sent, but LOST"),
             Some(MessageFault::Delayed(by)) => tr!("sent, but DELAYED by {by}", by = self.span(by)),
+            _ if self.requests.outlives_sender(request) => tr!("sent"),
             // A lock's command that never arrives has a row when it fails.
             _ if self.requests.is_slow(request) && (request.access.is_some() || request.executed.is_some()) => {
                 tr!("sent")
@@ -169,6 +170,8 @@ impl Builder<'_> {
         let mut notes = Vec::new();
         if request.is_duplicate {
             notes.push(tr!("DELIVERED AGAIN"));
+        } else if self.requests.outlives_sender(request) {
+            notes.push(tr!("sent before the crash"));
         } else if request.executed.is_some() && self.requests.is_slow(request) {
             notes.push(tr!("sent at {time}", time = self.time(self.history.events[request.sent].at)));
         }

@@ -65,7 +65,7 @@ impl<'r> Proof<'r> {
         }
         let last = self.violations.last();
         let shown = match last {
-            Some(violation) if violation.property == Property::NoMissedRun => {
+            Some(violation) if violation.property == Property::NoMissedRun && !violation.is_lost_message() => {
                 rows.iter().rposition(|row| row.style == Style::Violation)
             }
             Some(violation) if !self.is_closing => row_of(rows, history, self.event, violation),
@@ -104,6 +104,7 @@ fn evident_at(violation: &Violation, history: &History) -> (usize, bool) {
     let event = violation.event.min(events.len() - 1);
     let is_by_culprit = |client: &ClientId| violation.clients.contains(client);
     match violation.property {
+        _ if violation.is_lost_message() => (event, false),
         Property::AllOrNothing | Property::NoMissedRun => (events.len() - 1, true),
         // A call is wrong only once its request has been refused.
         _ if violation.property == Property::NoCallIfRefused || violation.is_excess_call() => (events.len() - 1, true),
@@ -158,7 +159,7 @@ fn reason(violation: &Violation, row: &Row, report: &Report, history: &History) 
         }
         (Property::OneWinner, ..) if !violation.is_excess_call() => tr!("another request has changed it already"),
         (Property::NoForeignRelease, _, [name, _]) => tr!("that lock is not {name}'s", name),
-        (Property::NoMissedRun, ..) => tr!("no later run makes up for it"),
+        (Property::NoMissedRun, ..) if !violation.is_lost_message() => tr!("no later run makes up for it"),
         _ => describe(violation, report, header, &names),
     }
 }

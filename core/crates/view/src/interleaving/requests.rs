@@ -89,6 +89,13 @@ impl<'h> Requests<'h> {
         request.decided().is_none_or(|decided| self.is_late(request.sent, decided))
     }
 
+    /// Returns whether the client of `request` crashes while that is on its way.
+    pub fn outlives_sender(&self, request: &Request) -> bool {
+        let crash = EventKind::Fault(FaultEvent::Crashed { client: request.client });
+        let on_its_way = request.executed.and_then(|executed| self.history.events.get(request.sent..executed));
+        on_its_way.unwrap_or_default().iter().any(|event| event.kind == crash)
+    }
+
     /// Returns whether the client answers the reply to `request` at once, with another command of that call.
     pub fn is_continued(&self, request: &Request) -> bool {
         let at = |event: usize| self.history.events[event].at;

@@ -70,7 +70,6 @@ fn one_client_wins_each_round_of_attempts() {
 fn only_a_valid_request_can_fail() {
     for (settings, fails) in [
         (&[][..], true),
-        (&["A.on_write_rejected=continue"], true),
         (&["resource.kind=stock", "resource.initial=2"], true),
         (&["resource.kind=stock", "resource.initial=1"], false),
         (&["A.operation=order"], false),
@@ -107,14 +106,14 @@ fn a_deadlock_that_the_database_ends_fails_a_request_but_is_not_stuck() {
 #[test]
 fn a_lease_is_left_behind_once_it_covers_two_runs() {
     for (kind, work) in [("work", "'1m'"), ("job", "'1m', 'atomic'")] {
-        for minutes in [5, 11, 13, 19, 21, 60] {
+        for minutes in [5, 11, 13, 19, 21, 23, 60] {
             let is_left_behind = |unlock: &str, fault: &[&str]| {
                 let (kind, ttl) = (format!("resource.kind={kind}"), format!("lock.ttl={minutes}m"));
                 let steps = format!("steps=['lock', {work}{unlock}]");
                 harms(SCHEDULE, &[&[&*kind, &ttl, &steps], fault].concat()).contains(&Harm::LeftBehind)
             };
-            // After a crash, B loses its runs at 2 and 12 min. A minimum hold loses only those at 10 and 20 min.
-            assert_eq!(is_left_behind(", 'unlock'", &[CRASH]), minutes > 12, "{kind}, {minutes}");
+            // After a crash in the first run, B loses those at 12 and 22 min. A minimum hold loses those at 10 and 20.
+            assert_eq!(is_left_behind(", 'unlock'", &[CRASH]), minutes > 22, "{kind}, {minutes}");
             assert_eq!(is_left_behind("", &[]), minutes > 20, "{kind}, {minutes}");
             assert!(!is_left_behind(", 'unlock'", &["fault=[{ pause = 'A', at = '1s', for = '2h' }]"]));
         }

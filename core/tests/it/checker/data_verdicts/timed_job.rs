@@ -19,7 +19,7 @@ const PAIR: &str = "
       { name = 'B', steps = ['lock', '1s', '2s', 'unlock'], starts = '2s' },
     ]";
 
-const TWICE: Harm = Harm::Damage(Target::Resource(0));
+const TWICE: Harm = Harm::Repeat(Target::Resource(0));
 
 #[test]
 fn a_slow_clock_repeats_a_plain_cron_job() {

@@ -13,8 +13,12 @@
 //! | A reads, B updates in a transaction, A calls, B commits | no |
 //! | A reads, B updates, A's call is a repeat that its key stops | no |
 //!
+//! A cache entry that [ends older than its source](copies) violates it too.
+//!
 //! The accounting judges the cells that a request updates. For its inputs there is no rule to judge by, so a violation
 //! is not [harm](crate::Harm), and not a pass either: see [`OutdatedRead`](crate::OutdatedRead).
+
+mod copies;
 
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
@@ -24,6 +28,7 @@ use std::sync::Arc;
 use locklab_history::wire::{ClientId, RequestId};
 use locklab_history::{Access, CellId, ClientEvent, Effect, EffectId, Event, EventKind, Header, Outcome};
 
+use self::copies::Copies;
 use crate::evidence::ViolationLog;
 use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
@@ -36,6 +41,8 @@ pub struct OutdatedReadMonitor {
     readers: BTreeMap<ClientId, Reader>,
     /// For each input, the update whose result the store holds. `None` if no request has stored its value.
     latest: BTreeMap<CellId, Option<Change>>,
+    /// Boxed, because every monitor takes as much room as the largest.
+    copies: Option<Box<Copies>>,
     has_acted: bool,
     has_changed: bool,
     is_violated: bool,
@@ -85,6 +92,7 @@ impl OutdatedReadMonitor {
         OutdatedReadMonitor {
             readers: readers.collect(),
             latest: header.clients.iter().flat_map(|client| &client.inputs).map(|cell| (*cell, None)).collect(),
+            copies: Copies::new(header).map(Box::new),
             has_acted: false,
             has_changed: false,
             is_violated: false,
@@ -109,6 +117,10 @@ impl OutdatedReadMonitor {
 
 impl PropertyMonitor for OutdatedReadMonitor {
     fn step(&mut self, before: &RunState, event: &Event) {
+        for violation in self.copies.iter_mut().flat_map(|copies| copies.step(before, event)) {
+            self.log.add(violation);
+            self.is_violated = true;
+        }
         match &event.kind {
             EventKind::Client { client, event } => {
                 self.readers.get_mut(client).into_iter().for_each(|reader| reader.on_client_event(event));
@@ -135,7 +147,8 @@ impl PropertyMonitor for OutdatedReadMonitor {
     }
 
     fn status(&self) -> MonitorStatus {
-        status(self.is_violated, self.has_acted && self.has_changed)
+        let has_copy = self.copies.as_ref().is_some_and(|copies| copies.is_exercised());
+        status(self.is_violated, has_copy || (self.has_acted && self.has_changed))
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -144,7 +157,7 @@ impl PropertyMonitor for OutdatedReadMonitor {
 
     /// The ids of requests only count up, so they are left out.
     fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
-        (self.is_violated, &self.latest).hash(hasher);
+        (self.is_violated, &self.latest, &self.copies).hash(hasher);
         for Reader { reading, basis, actions, inputs: _ } in self.readers.values() {
             (reading.map(|it| (it.cell, it.version)), basis, actions.len()).hash(hasher);
             actions.iter().for_each(|action| (action.id, &action.basis).hash(hasher));
