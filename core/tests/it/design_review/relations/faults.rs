@@ -1,0 +1,119 @@
+//! Attacks a design that a review has passed, with runs of its own file that share no code with the review.
+
+use std::collections::BTreeSet;
+
+use locklab_core::api::{self, CheckedRun, RunSpec};
+use locklab_core::checker::RunVerdict;
+use locklab_core::history::{ClientEvent, EventKind, History, Machine, Outcome};
+use locklab_core::scenario::{Fault, FaultKind, MessageDirection, ResourceStore, Scenario, SkippedRun, Topology};
+use locklab_core::simulator::planner::{faults, injection_points};
+use locklab_core::time::Span;
+use locklab_core::wire::{ClientId, NodeId};
+
+use super::generator::Dice;
+
+/// What a review's pass depends on.
+pub struct Provisos {
+    /// No fault lasts longer than this.
+    pub longest_fault: Option<Span>,
+    /// A request times out after this, although the file has no `timeout`.
+    pub timeout: Option<Span>,
+}
+
+pub fn run(scenario: &Scenario) -> Option<CheckedRun> {
+    api::run(&RunSpec::from(scenario)).ok()?.checked().cloned()
+}
+
+/// Returns the file with other start times, and one fault at any step of any client.
+pub fn with_random_fault(file: &Scenario, provisos: &Provisos, dice: &mut Dice) -> Option<Scenario> {
+    let mut scenario = file.clone();
+    let (ttl, period) = (file.lock.ttl, file.clients[0].every);
+    for client in scenario.clients.iter_mut().filter(|client| client.every == Span::ZERO) {
+        client.starts += random_length(dice, Span(2 * ttl.0));
+    }
+    // By then, replicas have the initial data.
+    scenario.clients.iter_mut().for_each(|client| client.starts += Span::from_secs(3));
+    let victim = ClientId(dice.within(0..file.clients.len() as u64) as u16);
+    let points = injection_points(&run(&scenario)?.history, victim);
+    let at = dice.pick(&points).at;
+    let length = random_length(dice, Span(5 * ttl.0).max(Span(period.0 * 3 / 2)));
+    let kinds = random_fault(file, victim, provisos.longest_fault.map_or(length, |longest| length.min(longest)), dice)?;
+    if matches!(kinds[0], FaultKind::Message { .. } | FaultKind::SilentPartition { .. }) {
+        scenario.lock.timeout = scenario.lock.timeout.or(provisos.timeout);
+    }
+    scenario.faults = kinds.into_iter().map(|kind| Fault { kind, at: at.clone() }).collect();
+    scenario.validate().is_ok().then_some(scenario)
+}
+
+/// Returns the file with a pause of this length at each step of its first client.
+pub fn with_each_pause(file: &Scenario, length: Span) -> Vec<Scenario> {
+    let points = injection_points(&run(file).unwrap().history, ClientId(0));
+    let paused = |at| Scenario { faults: vec![Fault { kind: faults::pause(ClientId(0), length), at }], ..file.clone() };
+    points.into_iter().map(|point| paused(point.at)).collect()
+}
+
+/// Says how a run is worse than "Lock failed", if it is.
+pub fn failure(scenario: &Scenario) -> Option<String> {
+    let run = run(scenario)?;
+    if run.report.run_verdict < RunVerdict::LockFailed {
+        return Some(run.report.headline(&run.history).text().english().to_owned());
+    }
+    let must_all_count = scenario.clients.iter().all(|client| client.redelivery.is_some())
+        && scenario.resources.iter().all(|it| it.skipped_run == SkippedRun::Lost)
+        && run.history.header.resources.iter().all(|it| it.kind.is_durable() && it.limit().is_none());
+    (must_all_count && run.report.passes() && has_operation_without_effect(&run.history))
+        .then(|| "a message had no effect, but the run passes".to_owned())
+}
+
+fn has_operation_without_effect(history: &History) -> bool {
+    let (mut started, mut done) = (BTreeSet::new(), BTreeSet::new());
+    for event in &history.events {
+        match &event.kind {
+            EventKind::Client { event: ClientEvent::Started { operation, .. }, .. } => started.extend(*operation),
+            EventKind::Effect(effect) if matches!(effect.outcome, Outcome::Accepted(_)) => {
+                done.extend(effect.id.map(|id| id.operation));
+            }
+            _ => {}
+        }
+    }
+    started != done
+}
+
+/// Short times get more than their share.
+fn random_length(dice: &mut Dice, longest: Span) -> Span {
+    let longest = longest.as_millis() / dice.pick(&[1, 1, 10, 1_000]);
+    Span::from_millis(dice.within(1..longest + 2))
+}
+
+/// Returns one of the faults that `docs/design-review.md` lists, or `None` if these servers cannot have it.
+fn random_fault(file: &Scenario, client: ClientId, length: Span, dice: &mut Dice) -> Option<Vec<FaultKind>> {
+    let lock = file.lock.spec().unwrap();
+    let topology = file.topology_for(&lock);
+    let masters = if let Topology::Independent { nodes } = topology { nodes } else { 1 };
+    let node = NodeId(dice.within(0..masters.into()) as u8);
+    let on_all = |fault: fn(ClientId, NodeId, Option<Span>) -> FaultKind| {
+        (0..masters).map(|node| fault(client, NodeId(node), Some(length))).collect()
+    };
+    let direction = dice.pick(&[MessageDirection::Request, MessageDirection::Reply]);
+    let machine = dice.pick(&[Machine::Client(client), Machine::Node(node)]);
+    let has_server = !lock.is_no_op() || file.stores_in(ResourceStore::Redis);
+    let fault = match dice.within(0..13) {
+        0 | 1 => faults::pause(client, length),
+        2 => faults::crash(client, None),
+        3 => faults::crash(client, Some(length)),
+        4 => faults::drop(client, direction),
+        5 => faults::delay(client, direction, length),
+        _ if !has_server => return None,
+        6 => return Some(on_all(faults::partition)),
+        7 => return Some(on_all(faults::partition_silent)),
+        8 => FaultKind::Reset { client, node: None },
+        9 => FaultKind::ClockJump { machine, by: length.0.cast_signed() * dice.pick(&[1, -1]) },
+        // A consensus store is down only for an election.
+        10 if topology.is_consensus() => return None,
+        10 => FaultKind::Down { node, restart: Some(length), data_kept: Some(true) },
+        _ if !topology.is_redis() => return None,
+        11 => faults::crash_data_loss(node, length),
+        _ => FaultKind::Evict { node, key: file.expanded_keys()[0].clone() },
+    };
+    Some(vec![fault])
+}

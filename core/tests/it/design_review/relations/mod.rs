@@ -1,0 +1,251 @@
+//! What must hold between a review and other answers about the same design, on generated designs.
+//!
+//! Nobody knows the right verdict on a random design. But a pass must agree with the runs of its file, a failure must
+//! be one of that file, and a verdict must not depend on how the file is written. Each design gets the first two
+//! checks, and a seeded share of the others.
+
+mod example;
+mod faults;
+mod generator;
+
+use locklab_core::api::{Job, RunSpec};
+use locklab_core::compare::{CellVerdict, FailureMode};
+use locklab_core::design_review::{
+    Budget, DeliveryWindow, DesignJob, DesignRequest, Diagnosis, TestBed, Verdict, review_design,
+};
+use locklab_core::edits::Design;
+use locklab_core::scenario::{Scenario, SkippedRun};
+use locklab_core::time::Span;
+
+use self::faults::Provisos;
+use self::generator::{Dice, Spelling, Template};
+use crate::compare::file::compare;
+use crate::support::is_full_tier;
+
+/// The runs with which each pass is attacked.
+const ATTACKS: usize = 150;
+/// The tests among which the designs are divided, so that they run in parallel.
+const PARTS: usize = 4;
+
+/// A generated design with its review.
+struct Case {
+    template: Template,
+    file: Scenario,
+    diagnosis: Diagnosis,
+    dice: Dice,
+}
+
+/// A relation returns what contradicts it.
+type Relation = fn(&mut Case) -> Option<String>;
+
+/// The relations that take a further review or comparison.
+const COSTLY_RELATIONS: [Relation; 6] = [
+    Case::advice_that_is_called_safe_withstands_any_fault,
+    Case::renaming_changes_no_verdict,
+    Case::scaling_changes_no_verdict,
+    Case::more_work_improves_no_verdict,
+    Case::more_work_improves_no_cell,
+    Case::a_cell_does_not_depend_on_other_columns,
+];
+
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn the_relations_hold_in_the_first_part_of_the_designs() {
+    check_part(0);
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn the_relations_hold_in_the_second_part_of_the_designs() {
+    check_part(1);
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn the_relations_hold_in_the_third_part_of_the_designs() {
+    check_part(2);
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn the_relations_hold_in_the_fourth_part_of_the_designs() {
+    check_part(3);
+}
+
+#[test]
+fn the_generator_writes_every_kind_of_design() {
+    let files = Vec::from_iter((0..300).map(|seed| Template::random(&mut Dice::new(seed)).file(Spelling::PLAIN)));
+    let kinds = ["register", "ledger", "stock", "status", "rows", "cache", "job", "work"];
+    let locks = ["none", "token-lua", "redisson", "redlock", "etcd", "zookeeper", "kubernetes", "advisory-xact"];
+    let others = ["begin", "call", "redeliver_after", "visibility_timeout", "every", "batch", "history", "sentinel"];
+    for word in [kinds, locks, others].concat() {
+        assert!(files.iter().filter(|file| file.contains(word)).count() >= 3, "too few designs have {word}");
+    }
+}
+
+fn check_part(part: usize) {
+    let seeds = Vec::from_iter(seeds().into_iter().skip(part).step_by(PARTS));
+    let (mut contradictions, mut passes) = (String::new(), 0);
+    for &seed in &seeds {
+        let mut case = Case::new(seed);
+        passes += usize::from(case.diagnosis.verdict == Verdict::Safe);
+        let share = case.dice.pick(&COSTLY_RELATIONS);
+        for relation in [Case::a_pass_withstands_any_fault, Case::a_failure_is_one_of_the_file, share] {
+            if let Some(contradiction) = relation(&mut case) {
+                let (summary, file) = (case.diagnosis.summary.english(), case.template.file(Spelling::PLAIN));
+                contradictions += &format!("=== LOCKLAB_SEEDS={seed}: {summary}\n{file}--- {contradiction}\n");
+            }
+        }
+    }
+    assert!(contradictions.is_empty(), "{contradictions}");
+    assert!(passes >= seeds.len() / 5, "only {passes} of {} designs pass, so too few are attacked", seeds.len());
+}
+
+/// Returns the seeds of the designs. `LOCKLAB_SEEDS=7` or `LOCKLAB_SEEDS=300..400` selects others.
+#[expect(clippy::disallowed_methods, reason = "this repeats a failure of the test")]
+fn seeds() -> Vec<u64> {
+    let Ok(stated) = std::env::var("LOCKLAB_SEEDS") else {
+        return (0..if is_full_tier() { 300 } else { 48 }).collect();
+    };
+    let range = |part: &str| match part.split_once("..") {
+        Some((first, end)) => first.parse().unwrap()..end.parse().unwrap(),
+        None => part.parse().unwrap()..part.parse::<u64>().unwrap() + 1,
+    };
+    stated.split(',').flat_map(range).collect()
+}
+
+/// A smaller search than usual only makes a wrong pass likelier.
+fn request(spec: RunSpec) -> DesignRequest {
+    DesignRequest { budget: Budget { states_per_fault: 2_000, ..Budget::default() }, ..DesignRequest::new(spec) }
+}
+
+/// Reviews a design up to its verdict.
+fn diagnose(spec: RunSpec) -> Option<Diagnosis> {
+    let mut job = DesignJob::new(&request(spec)).ok()?;
+    loop {
+        let tasks = job.next_batch();
+        if let Some(diagnosis) = job.diagnosis() {
+            return Some(diagnosis);
+        }
+        for task in tasks {
+            job.record(job.execute(task, &mut |_| None));
+        }
+    }
+}
+
+/// Returns copies of a file, each with one random fault within the provisos of its review.
+fn attacks_on(file: &Scenario, dice: &mut Dice) -> Vec<Scenario> {
+    let test_bed = TestBed::new(Design::new(file.clone(), file.lock.spec().unwrap())).unwrap();
+    let longest_fault = test_bed.window.map(DeliveryWindow::longest_fault);
+    let provisos = Provisos { longest_fault, timeout: test_bed.assumed_timeout() };
+    let attacks = Vec::from_iter((0..ATTACKS).filter_map(|_| faults::with_random_fault(file, &provisos, dice)));
+    assert!(attacks.len() > ATTACKS / 4, "too few attacks are valid files:\n{}", file.to_toml());
+    attacks
+}
+
+fn first_failure(attacks: &[Scenario]) -> Option<String> {
+    attacks.iter().find_map(|attack| Some(format!("{}, in\n{}", faults::failure(attack)?, attack.to_toml())))
+}
+
+/// Returns a number that is higher for a better verdict.
+fn grade(verdict: Verdict) -> usize {
+    [Verdict::Broken, Verdict::AtRisk].iter().position(|it| *it == verdict).unwrap_or(2)
+}
+
+impl Case {
+    fn new(seed: u64) -> Case {
+        let mut dice = Dice::new(seed);
+        let template = Template::random(&mut dice);
+        let spec = template.spec(Spelling::PLAIN);
+        Case { file: spec.load().unwrap().0.scenario, diagnosis: diagnose(spec).unwrap(), template, dice }
+    }
+
+    fn a_pass_withstands_any_fault(&mut self) -> Option<String> {
+        if self.diagnosis.verdict != Verdict::Safe {
+            return None;
+        }
+        let may_lose_work = self.file.resources.iter().any(|it| it.skipped_run == SkippedRun::Lost);
+        let names_deliveries = self.diagnosis.summary.english().contains("deliveries");
+        if self.file.clients[0].redelivery.is_some() && may_lose_work && !names_deliveries {
+            return Some("the pass does not say that deliveries are finite".to_owned());
+        }
+        let attacks = attacks_on(&self.file, &mut self.dice);
+        first_failure(&attacks).or_else(|| {
+            let stated = diagnose(RunSpec::from(&attacks[0]))?;
+            (grade(stated.verdict) < grade(Verdict::Safe))
+                .then(|| format!("{}, for\n{}", stated.summary.english(), attacks[0].to_toml()))
+        })
+    }
+
+    fn advice_that_is_called_safe_withstands_any_fault(&mut self) -> Option<String> {
+        let review = review_design(&request(self.template.spec(Spelling::PLAIN))).unwrap();
+        let advised = Scenario::parse("advised", &review.fixed_scenario).unwrap();
+        let is_called_safe = review.has_fix() && review.advised_verdict == Verdict::Safe;
+        is_called_safe.then(|| first_failure(&attacks_on(&advised, &mut self.dice)))?
+    }
+
+    fn a_failure_is_one_of_the_file(&mut self) -> Option<String> {
+        let example = self.diagnosis.example.as_ref()?;
+        let differences = example::unstated_differences(&self.file, example);
+        if !differences.is_empty() {
+            return Some(format!("the example differs in {differences:?}: {}", example.story.english()));
+        }
+        let margin: Span = self.stated_pause_margin()?;
+        first_failure(&faults::with_each_pause(&self.file, margin - Span::from_millis(1)))
+    }
+
+    /// Reads the margin from the first line, as a user does.
+    fn stated_pause_margin(&self) -> Option<Span> {
+        let (_, rest) = self.diagnosis.summary.english().split_once("a pause of over ")?;
+        Some(rest.split_once(" can ")?.0.replace("min", "m").replace(' ', "").parse().unwrap())
+    }
+
+    fn renaming_changes_no_verdict(&mut self) -> Option<String> {
+        let other = diagnose(self.template.spec(Spelling { has_other_names: true, ..Spelling::PLAIN })).unwrap();
+        (other.verdict != self.diagnosis.verdict).then(|| format!("with other names: {}", other.summary.english()))
+    }
+
+    fn scaling_changes_no_verdict(&mut self) -> Option<String> {
+        let other = diagnose(self.template.spec(Spelling { scale: 10, ..Spelling::PLAIN })).unwrap();
+        (other.verdict != self.diagnosis.verdict).then(|| format!("ten times as slow: {}", other.summary.english()))
+    }
+
+    /// A job that takes longer keeps its lock for longer, and so can keep a late host from repeating it.
+    fn with_more_work(&mut self) -> Option<(u64, RunSpec)> {
+        let work = self.dice.pick(&[2, 5, 30]);
+        (!self.template.is_job).then(|| (work, self.template.spec(Spelling { work, ..Spelling::PLAIN })))
+    }
+
+    fn more_work_improves_no_verdict(&mut self) -> Option<String> {
+        let (factor, spec) = self.with_more_work()?;
+        let other = diagnose(spec)?;
+        (grade(other.verdict) > grade(self.diagnosis.verdict))
+            .then(|| format!("with {factor} times the work: {}", other.summary.english()))
+    }
+
+    fn more_work_improves_no_cell(&mut self) -> Option<String> {
+        let (factor, spec) = self.with_more_work()?;
+        let column = self.dice.pick(&FailureMode::MAIN);
+        let [less, more] =
+            [self.template.spec(Spelling::PLAIN), spec].map(|spec| self.cells(spec, &[column]).remove(0));
+        let is_better = match less {
+            CellVerdict::Corrupted => more.is_decided() && more != less,
+            _ => less.has_wrong_data() && more == CellVerdict::Safe,
+        };
+        is_better.then(|| format!("{column} is {less:?}, but {more:?} with {factor} times the work"))
+    }
+
+    fn a_cell_does_not_depend_on_other_columns(&mut self) -> Option<String> {
+        let (spec, index) = (self.template.spec(Spelling::PLAIN), self.dice.within(0..FailureMode::MAIN.len() as u64));
+        let column = FailureMode::MAIN[index as usize];
+        let among_others = self.cells(spec.clone(), &FailureMode::MAIN).remove(index as usize);
+        let alone = self.cells(spec, &[column]).remove(0);
+        (alone != among_others).then(|| format!("{column} is {among_others:?} among others, and {alone:?} alone"))
+    }
+
+    /// Returns the row of `compare` for a design's own lock.
+    fn cells(&self, spec: RunSpec, columns: &[FailureMode]) -> Vec<CellVerdict> {
+        let row = compare(spec, &[&self.file.lock.kind], columns).rows.remove(0);
+        row.cells.into_iter().map(|cell| cell.result.verdict).collect()
+    }
+}
