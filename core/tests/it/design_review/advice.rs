@@ -64,7 +64,7 @@ fn a_design_meets_other_rivals_than_its_own_copy() {
         ("webhook", expect!["Broken atomic"]),
         ("remove-the-lock", expect!["AtRisk"]),
         ("slow-and-fast-writer", expect!["AtRisk"]),
-        ("unlocked-callback", expect!["Broken unique-key"]),
+        ("unlocked-callback", expect!["Broken for-update"]),
     ]);
 }
 
