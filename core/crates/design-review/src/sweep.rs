@@ -16,6 +16,7 @@ use super::crowd::Crowd;
 use super::expected::Expected;
 use super::finding::ConditionResult;
 use super::test_bed::TestBed;
+use super::trial::with_own_retry;
 use super::trial::{Origin, Trial};
 use super::workload::{Staging, Workload, WorkloadRun};
 
@@ -242,8 +243,12 @@ impl Sweep<'_> {
         let workload = self.test_bed.workload_of(origin).expect("the run is that of a workload");
         let replacements = if self.needs_single_requests(workload, scenario, outcome) {
             workload.with_single_requests(&with_faults(), history)
+        } else if workload.hosts.are_missed(scenario, outcome) {
+            vec![workload.hosts.added_to(with_faults())]
+        } else if outcome.harms.iter().any(|harm| !self.finding.has(*harm)) {
+            Vec::from_iter(with_own_retry(&self.test_bed.design, &with_faults(), outcome))
         } else {
-            Vec::from_iter(workload.hosts.are_missed(scenario, outcome).then(|| workload.hosts.added_to(with_faults())))
+            Vec::new()
         };
         let run = |scenario| workload.run_to_end(&self.test_bed.design, scenario, ChoiceSpec::Defaults, origin);
         let trials = Vec::from_iter(replacements.into_iter().filter_map(run));

@@ -250,7 +250,7 @@ impl Workload {
         if self.hosts.are_missed(&scenario, &outcome) {
             return self.run_to_end(design, self.hosts.added_to(scenario), choices, origin);
         }
-        let with_own_retry = with_own_retry(design, &scenario, &outcome).filter(|_| origin.is_search());
+        let with_own_retry = with_own_retry(design, &scenario, &outcome);
         if let Some(run) = with_own_retry.and_then(|it| self.run_to_end(design, it, choices.clone(), origin)) {
             return Some(run);
         }
@@ -261,10 +261,9 @@ impl Workload {
 
 /// Returns the scenario with the design's own retry delay, if a longer one may be why its work was left undone.
 ///
-/// A search polls so seldom that a wait of 35 s ends with the attempt at 20 s, and does not outlast a lease of 30 s.
-fn with_own_retry(design: &Design, scenario: &Scenario, outcome: &RunOutcome) -> Option<Scenario> {
+/// A test can poll so seldom that a wait of 35 s ends with the attempt at 20 s, and does not outlast a lease of 30 s.
+pub(super) fn with_own_retry(design: &Design, scenario: &Scenario, outcome: &RunOutcome) -> Option<Scenario> {
     let own = &design.scenario.lock;
-
     let can_give_up = scenario.clients.iter().any(|client| client.wait.is_some_and(|wait| wait > Span::ZERO));
     let polls_less = scenario.lock.retry > own.retry && design.lock.category != LockCategory::Unreliable;
     (can_give_up

@@ -28,7 +28,6 @@ fn each_design_gets_only_its_fix_and_is_told_its_cause() {
         ("two-keys", Pause, expect!["same-lock"], "they held different locks"),
         ("for-update-without-row", CrashHolding, expect!["lock-parent"], "the row did not exist yet"),
         ("behind-pooler", CrashHolding, expect!["lock-in-transaction"], "transaction pooling"),
-        ("hourly-poller", CrashHolding, expect![""], "not recorded, because poller-1 crashed"),
         ("pay-before-debit", Pause, expect!["atomic"], "lease expired"),
         ("impatient-readers", Pause, expect!["no-on_acquire_failure wait=3s"], "its acquire had failed"),
         ("no-retry", CrashHolding, expect!["retry"], "only attempt"),

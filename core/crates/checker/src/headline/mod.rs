@@ -86,7 +86,7 @@ impl Report {
             // A lock that keeps clients out, or in the wrong order, never endangered the data.
             let only_delays = matches!(property, Property::Progress | Property::Available | Property::Fairness);
             Some(match verdict {
-                RunVerdict::NoDamage if only_delays => (verdict, tr!("{failure}, but the data is right", failure)),
+                RunVerdict::NoDamage if only_delays => (verdict, tr!("{failure}; the data is right", failure)),
                 RunVerdict::NoDamage => {
                     (verdict, tr!("{failure}, but {rescue}", failure, rescue = defense::rescue(self, history)))
                 }

@@ -19,11 +19,11 @@ use crate::support;
 const DESIGNS: &str = "\
 deposit   | read write      | none                                  | ok | lost      | ok
 deposit   | read write      | version                               | ok | ok        | ok
-deposit   | read write      | version redelivery                    | ok | ok        | twice
-deposit   | atomic          | redelivery                            | ok | ok        | twice
-deposit   | read write      | write-key redelivery                  | ok | lost      | ok
-deposit   | read write      | version write-key redelivery          | ok | ok        | ok
-deposit   | atomic          | write-key redelivery                  | ok | ok        | ok
+deposit   | read write      | version redelivery                    | ok | missed    | twice
+deposit   | atomic          | redelivery                            | ok | missed    | twice
+deposit   | read write      | write-key redelivery                  | ok | lost, missed | ok
+deposit   | read write      | version write-key redelivery          | ok | missed    | ok
+deposit   | atomic          | write-key redelivery                  | ok | missed    | ok
 job       | read call write | unique                                | ok | twice     | twice
 job       | read write call | unique                                | ok | ok        | half done
 job       | read write call | unique call-key redelivery            | ok | ok        | half done
