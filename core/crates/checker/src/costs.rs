@@ -59,6 +59,13 @@ impl Report {
             operations.iter().filter(|(id, attempts)| is_counted(attempts, failed.contains(id))).count() as u64
         };
         let mut done = operations.values().filter(|it| it.is_answered && !it.ran.is_empty());
+        // A worker that gets a client's message again does that client's request, and no other copy.
+        let has_run = |attempts: &Attempts, client| {
+            attempts
+                .ran
+                .iter()
+                .any(|worker| history.header.first_worker(*worker) == history.header.first_worker(client))
+        };
         let waits = LockWait::find_all(history);
         Costs {
             blocked: waits.iter().map(|wait| self.time_blocked(wait)).max().unwrap_or_default(),
@@ -66,7 +73,7 @@ impl Report {
             operations: operations.len() as u64,
             incomplete: count(&|it, has_failed| has_failed || !it.is_answered),
             skipped: count(&|it, has_failed| !has_failed && it.ran.is_empty() && !it.locked_out.is_empty()),
-            kept_from_repeating: done.find_map(|it| it.locked_out.iter().copied().find(|c| !it.ran.contains(c))),
+            kept_from_repeating: done.find_map(|it| it.locked_out.iter().copied().find(|client| !has_run(it, *client))),
             near_miss: near_miss(history),
         }
     }

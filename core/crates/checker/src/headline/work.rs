@@ -22,6 +22,10 @@ pub(super) fn describe(report: &Report, history: &History, costs: &Costs, leads:
     };
     let skips = match report.accounting.acceptable_skips {
         0 => costs.describe_skips().filter(|_| report.metrics.missed_runs == 0 && lost_messages.is_empty()),
+        n if history.header.clients.iter().any(|client| history.header.has_messages(client)) => Some(tr!(
+            "{n} message was lost, which the file accepts" | "{n} messages were lost, which the file accepts",
+            n
+        )),
         n => Some(tr!(
             "{n} run was never done, which the file accepts" | "{n} runs were never done, which the file accepts",
             n

@@ -1,7 +1,7 @@
 //! Explains why a queue's message ended without its effect.
 
-use locklab_checker::Violation;
-use locklab_history::{ClientEvent, LockEvent, NEVER, Phase};
+use locklab_checker::{Violation, ViolationKind};
+use locklab_history::{ClientEvent, FaultEvent, LockEvent, NEVER, Phase};
 use locklab_i18n::tr;
 
 use super::analysis::Analysis;
@@ -15,7 +15,12 @@ impl<'a> Analysis<'_, 'a> {
         let (trace, worker, message) = (self.trace, *loss.clients.first()?, loss.effect?.operation);
         let failure = self.report.failed_requests.iter().find(|failure| failure.operation == message);
         if let Some(rejection) = failure.filter(|failure| failure.obstacle.effect.is_some()) {
-            return self.explain_failed_request(&rejection.obstacle);
+            let cause = self.explain_failed_request(&rejection.obstacle)?;
+            // Whatever led to the rejection, the guard has done its job. The loss comes from giving up.
+            let gave_up =
+                tr!("{name} stopped at the rejection, and so acknowledged its message.", name = trace.name(worker));
+            let is_rejected = rejection.obstacle.kind == Some(ViolationKind::Rejected);
+            return Some(if is_rejected { cause.adding(gave_up).because(Cause::GivesUp) } else { cause });
         }
         let is_delivery = |event: &ClientEvent| matches!(event, ClientEvent::Started { operation, .. } if *operation == Some(message));
         let (start, _) = trace.client_events(worker, 0..loss.event).rfind(|(_, event)| is_delivery(event))?;
@@ -36,6 +41,15 @@ impl<'a> Analysis<'_, 'a> {
                 let claim = tr!("{name} found the lock taken, and its message was not delivered again.", name);
                 return Some(CauseKind::FailedRequest.at(end, claim));
             }
+        }
+        let is_stopped = trace.faults(0..NEVER).any(|fault| {
+            matches!(*fault.event, FaultEvent::Paused { client, .. } | FaultEvent::Crashed { client } if client == worker)
+        });
+        let mut own =
+            trace.client_events(worker, start..NEVER).filter(|(_, it)| !matches!(it, ClientEvent::Lock { .. }));
+        if let Some((position, ClientEvent::ResourceRequest { .. })) = own.next_back().filter(|_| !is_stopped) {
+            let claim = tr!("{name} has no timeout, so it waited for the answer to its request for ever.", name);
+            return Some(CauseKind::GaveUp.at(position, claim).because(Cause::NoTimeout));
         }
         let mut events = trace.events(delivery).rev();
         let (position, reason) = events.find_map(|(at, kind)| Some((at, describe_obstacle(trace, worker, kind)?)))?;
