@@ -11,6 +11,7 @@ mod database;
 mod exact;
 mod external;
 mod fixes;
+mod isolation;
 mod listing;
 mod metamorphic;
 mod mysql;

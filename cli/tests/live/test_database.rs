@@ -1,6 +1,7 @@
 //! PostgreSQL and MariaDB servers that a test reaches through their own command-line clients.
 
-use std::process::{Child, Command, Stdio};
+use std::io::{BufRead, BufReader, Lines, Write};
+use std::process::{Child, ChildStdout, Command, Stdio};
 
 use tempfile::TempDir;
 
@@ -52,4 +53,41 @@ pub fn shell(line: &str) -> String {
     let output = shell_command(line).output().unwrap();
     assert!(output.status.success(), "{line}: {}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).unwrap()
+}
+
+/// A command-line client that stays connected. Its errors are part of its output.
+pub struct Session {
+    process: Child,
+    output: Lines<BufReader<ChildStdout>>,
+}
+
+impl Session {
+    pub fn open(client: &str) -> Session {
+        let mut command = shell_command(&format!("exec {client} 2>&1"));
+        let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+        Session { output: BufReader::new(process.stdout.take().unwrap()).lines(), process }
+    }
+
+    pub fn send(&mut self, input: &str) {
+        writeln!(self.process.stdin.as_mut().unwrap(), "{input}").unwrap();
+    }
+
+    /// Returns the lines before the one that starts with `END`, and the rest of that.
+    pub fn receive(&mut self) -> (Vec<String>, String) {
+        let mut lines = Vec::new();
+        for line in self.output.by_ref().map(Result::unwrap) {
+            match line.strip_prefix("END") {
+                Some(rest) => return (lines, rest.trim().into()),
+                None => lines.push(line),
+            }
+        }
+        panic!("the client has exited: {lines:?}")
+    }
+}
+
+impl Drop for Session {
+    fn drop(&mut self) {
+        self.process.kill().unwrap();
+        self.process.wait().unwrap();
+    }
 }

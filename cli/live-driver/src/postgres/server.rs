@@ -5,7 +5,7 @@ use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::os::unix::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use locklab_core::servers::database::DatabaseConfig;
+use locklab_core::servers::database::{DatabaseConfig, Isolation};
 use locklab_core::tr;
 use rustix::process::{Pid, Signal, kill_process};
 
@@ -94,6 +94,10 @@ impl PostgresServer {
             // POSIX shared memory would leak if the server is killed. Mapped files are removed with the directory.
             "dynamic_shared_memory_type=mmap",
             &format!("deadlock_timeout={deadlock_timeout_ms}"),
+            match self.settings.level() {
+                Isolation::ReadCommitted => "default_transaction_isolation=read committed",
+                Isolation::RepeatableRead | Isolation::Snapshot => "default_transaction_isolation=repeatable read",
+            },
         ] {
             command.args(["-c", setting]);
         }

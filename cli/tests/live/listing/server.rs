@@ -1,11 +1,8 @@
 //! The real server of a test, with one SQL session for each client.
 
-use std::io::{BufRead, BufReader, Lines, Write};
-use std::process::{Child, ChildStdout, Stdio};
-
 use locklab_live_driver::testing::{TestRedis, free_port};
 
-use crate::test_database::{TestDatabase, shell_command};
+use crate::test_database::{Session, TestDatabase};
 
 /// The session that sets up and inspects the data.
 pub const OBSERVER: usize = 0;
@@ -127,7 +124,8 @@ impl Server {
             self.sessions.push(Session::open(&self.client));
         }
         let end = if self.store == Store::Mysql { "SELECT 'END', ROW_COUNT();" } else { "\\echo END :ROW_COUNT" };
-        let (lines, count) = self.sessions[session].exchange(&format!("{statement};\n{end}"));
+        self.sessions[session].send(&format!("{statement};\n{end}"));
+        let (lines, count) = self.sessions[session].receive();
         match lines.iter().find(|line| line.contains("ERROR")) {
             Some(error) if error.starts_with("ERROR 1062") => SqlReply::Duplicate,
             Some(error) if error.starts_with("ERROR 1205") || error.contains("lock timeout") => SqlReply::Blocked,
@@ -152,38 +150,5 @@ impl Server {
             value => vec![value.unwrap()],
         };
         values.into_iter().map(|value| redis::from_redis_value(value).unwrap()).collect()
-    }
-}
-
-struct Session {
-    process: Child,
-    output: Lines<BufReader<ChildStdout>>,
-}
-
-impl Session {
-    fn open(client: &str) -> Session {
-        let mut command = shell_command(&format!("exec {client} 2>&1"));
-        let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-        Session { output: BufReader::new(process.stdout.take().unwrap()).lines(), process }
-    }
-
-    /// Returns the lines before the one that starts with `END`, and the rest of that.
-    fn exchange(&mut self, input: &str) -> (Vec<String>, String) {
-        writeln!(self.process.stdin.as_mut().unwrap(), "{input}").unwrap();
-        let mut lines = Vec::new();
-        for line in self.output.by_ref().map(Result::unwrap) {
-            match line.strip_prefix("END") {
-                Some(rest) => return (lines, rest.trim().into()),
-                None => lines.push(line),
-            }
-        }
-        panic!("{input}: {lines:?}")
-    }
-}
-
-impl Drop for Session {
-    fn drop(&mut self) {
-        self.process.kill().unwrap();
-        self.process.wait().unwrap();
     }
 }

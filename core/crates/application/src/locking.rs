@@ -68,13 +68,13 @@ impl<L: LockClient> Worker<L> {
     }
 
     fn on_acquire_failed(&mut self, slot: usize, is_busy: bool, now: LocalTime) {
-        let reaction = self.plan.on_acquire_failure;
+        let reaction = if is_busy { self.plan.on_acquire_failure } else { self.plan.on_acquire_error };
         // A failed nested acquire leaves the outer hold as it is.
         if self.slots[slot].hold().is_none() {
             self.slots[slot].standing = match reaction {
                 Reaction::Continue => Standing::InsideWithoutLock { hold: self.enter(slot) },
                 Reaction::Unlock => Standing::OwesUnlock,
-                Reaction::Stop | Reaction::Retry | Reaction::Restart => Standing::Outside,
+                Reaction::Stop | Reaction::Requeue | Reaction::Retry | Reaction::Restart => Standing::Outside,
             };
         }
         if self.plan.transaction_holds_lock {
@@ -86,7 +86,8 @@ impl<L: LockClient> Worker<L> {
             }
         }
         // A busy try-lock is an answer, unless an earlier delivery may have left work undone.
-        let is_final = is_busy && self.plan.wait == Some(Span::ZERO) && self.progress.delivery == 1;
+        let is_answer = is_busy && self.plan.wait == Some(Span::ZERO) && self.progress.delivery == 1;
+        let is_final = is_answer && reaction != Reaction::Requeue;
         self.react(reaction, if is_final { Abort::Failed } else { Abort::Interrupted }, now);
     }
 

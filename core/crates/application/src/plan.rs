@@ -53,8 +53,10 @@ pub struct WorkerPlan {
     pub redelivery: Option<Redelivery>,
     /// Whether the client skips its remaining steps if a read shows that this run of a periodic job is already done.
     pub skip_if_done: bool,
-    /// The reaction to a failed acquire.
+    /// The reaction to an acquire that finds the lock taken.
     pub on_acquire_failure: Reaction,
+    /// The reaction to an acquire that fails in any other way.
+    pub on_acquire_error: Reaction,
     /// The reaction to detecting that the lock is lost.
     pub on_lock_lost: Reaction,
     /// The reaction to a request that the resource rejects.
@@ -153,6 +155,8 @@ pub enum Reaction {
     Stop,
     /// Like `Stop`, but also unlock the lock whose acquire failed, as an unconditional `finally` block does.
     Unlock,
+    /// Like `Stop`, but put the message back into its queue, even after a first try-lock.
+    Requeue,
     /// Ignore the failure and continue with the next step.
     Continue,
     /// Retry the failed step. A rejected request goes back further, as its [`Retry`](crate::Retry) says.

@@ -17,7 +17,7 @@ impl<L: LockClient> Worker<L> {
         }
         match self.plan.on_write_rejected {
             Reaction::Continue => self.next_step(),
-            Reaction::Stop | Reaction::Unlock => self.abort(rejection.into()),
+            Reaction::Stop | Reaction::Unlock | Reaction::Requeue => self.abort(rejection.into()),
             Reaction::Retry | Reaction::Restart => self.start_retry(sent, rejection, now),
         }
     }

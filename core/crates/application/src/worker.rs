@@ -166,7 +166,7 @@ impl<L: LockClient> Worker<L> {
     pub(super) fn react(&mut self, reaction: Reaction, reason: Abort, now: LocalTime) {
         self.state = State::Ready;
         match reaction {
-            Reaction::Stop | Reaction::Unlock => self.abort(reason),
+            Reaction::Stop | Reaction::Unlock | Reaction::Requeue => self.abort(reason),
             Reaction::Continue => self.next_step(),
             Reaction::Retry | Reaction::Restart => self.sleep(now, self.plan.retry, AfterSleep::SameStep),
         }

@@ -64,10 +64,6 @@ impl Origin {
         }
     }
 
-    fn is_search(self) -> bool {
-        matches!(self, Origin::Workload { staging: Staging::Search(_), .. })
-    }
-
     pub(super) fn has_own_length(self) -> bool {
         matches!(self, Origin::Workload { has_own_length: true, .. })
     }

@@ -2,6 +2,7 @@
 
 use locklab_application::Reaction;
 use locklab_history::ClientStep;
+use locklab_history::time::Span;
 use locklab_scenario::{ClientSettings, Scenario};
 
 use super::{Design, Edit, keys, rows, steps, triggers};
@@ -31,8 +32,20 @@ impl Design {
             Edit::RepairLock(repair) => self.modify_lock(Some(&repair.lock)),
             Edit::LockInTransaction => self.lock_in_transaction(),
             Edit::UnlockOnlyIfHeld => {
-                self.replace_reaction(|client| &mut client.on_acquire_failure, Reaction::Unlock, Reaction::Stop)
+                self.replace_reaction(|client| &mut client.on_acquire_failure, Reaction::Unlock, Reaction::Stop);
+                self.edit_lockers(old, |client| _ = client.on_acquire_error.take_if(|it| *it == Reaction::Unlock));
             }
+            Edit::ReleaseAfterError => self.edit_lockers(old, |client| {
+                if matches!(client.reaction_to_acquire_error(), Reaction::Stop | Reaction::Requeue) {
+                    client.on_acquire_error = Some(Reaction::Unlock);
+                }
+            }),
+            Edit::Requeue => self.edit_lockers(old, |client| {
+                let is_try_lock = client.wait == Some(Span::ZERO) && client.on_acquire_failure == Reaction::Stop;
+                if is_try_lock && client.redelivery.is_some() {
+                    client.on_acquire_failure = Reaction::Requeue;
+                }
+            }),
             Edit::Reentrant => self.scenario.clients.iter_mut().for_each(steps::skip_nested_locks),
             Edit::Unlock => self.add_unlocks(old),
             Edit::Exclusive => self.edit_writers(&|client| steps::lock_exclusively(client, old)),
@@ -90,6 +103,11 @@ impl Design {
         clients.filter(|it| it.does_work(resources) || it.steps.iter().any(|step| step.is_effect())).for_each(edit);
     }
 
+    /// Edits each client that takes a lock. `old` is a copy of the scenario.
+    fn edit_lockers(&mut self, old: &Scenario, edit: fn(&mut ClientSettings)) {
+        self.scenario.clients.iter_mut().filter(|client| old.keys_of(client).next().is_some()).for_each(edit);
+    }
+
     pub(super) fn replace_reaction(
         &mut self,
         setting: fn(&mut ClientSettings) -> &mut Reaction,
@@ -107,6 +125,8 @@ impl Edit {
         matches!(
             self,
             Edit::UnlockOnlyIfHeld
+                | Edit::ReleaseAfterError
+                | Edit::Requeue
                 | Edit::Reentrant
                 | Edit::Unlock
                 | Edit::Exclusive

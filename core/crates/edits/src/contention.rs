@@ -112,5 +112,6 @@ pub(super) fn retry(design: &Design) -> Option<Edit> {
         let rows = (0..client.steps.len()).filter_map(|index| locked_row(client, index, &design.scenario));
         BTreeSet::from_iter(rows).len() > 1
     });
-    (has_conflicts || (has_transactions && takes_two) || design.can_outlast_row_wait()).then_some(Edit::Retry)
+    let can_abort = design.can_outlast_row_wait() || design.scenario.has_serialization_failures();
+    (has_conflicts || (has_transactions && takes_two) || can_abort).then_some(Edit::Retry)
 }

@@ -40,6 +40,22 @@ pub enum Edit {
     /// ```
     UnlockOnlyIfHeld,
 
+    /// A client releases the lock after an acquire that has timed out, because the server may have granted it.
+    /// ```text
+    /// given:  lock.timeout=1s ; fault=[{delay='reply',at='A.acquire-sent',by='2s'}]
+    /// before: on_acquire_error=stop
+    /// after:  on_acquire_error=unlock
+    /// ```
+    ReleaseAfterError,
+
+    /// A consumer with a try-lock puts its message back if the lock is taken.
+    /// ```text
+    /// given:  redeliver_after=30s ; wait=0s
+    /// before: on_acquire_failure=stop
+    /// after:  on_acquire_failure=requeue
+    /// ```
+    Requeue,
+
     /// A client that holds the lock skips a nested acquire and its release, as a lock with a hold count does.
     /// ```text
     /// before: lock, read, lock, write, unlock, unlock
@@ -400,12 +416,13 @@ impl Edit {
             Edit::Guard(Protection::Guard(guard)) => EditKind::Guard(*guard),
             Edit::WriteKey => EditKind::WriteKey,
             Edit::CallKey | Edit::KeyFromData(_) => EditKind::CallKey,
-            Edit::Redelivery => EditKind::Redelivery,
+            Edit::Redelivery | Edit::Requeue => EditKind::Redelivery,
             Edit::CallFirst | Edit::CallLast => EditKind::Exchange,
             Edit::DurableStore => EditKind::DurableStore,
             Edit::RepairLock(_)
             | Edit::LockInTransaction
             | Edit::UnlockOnlyIfHeld
+            | Edit::ReleaseAfterError
             | Edit::Reentrant
             | Edit::Reset(_)
             | Edit::Lock(_) => EditKind::Lock,
@@ -433,6 +450,8 @@ impl Edit {
             Edit::Guard(protection) => protection.name().to_owned(),
             Edit::RepairLock(_) => "repair-lock".to_owned(),
             Edit::UnlockOnlyIfHeld => "unlock-if-held".to_owned(),
+            Edit::ReleaseAfterError => "release-after-error".to_owned(),
+            Edit::Requeue => "requeue".to_owned(),
             Edit::RowOrder => "row-order".to_owned(),
             Edit::Watchdog => "renew".to_owned(),
             Edit::StopIfRejected => "stop-if-rejected".to_owned(),

@@ -46,6 +46,7 @@ fn is_status_before_call(design: &Design, client: &ClientSettings, index: usize)
 /// then sees another's key only with `FOR UPDATE`, which locks a gap.
 pub fn locks_missing_key(design: &Design, client: &ClientSettings, index: usize) -> bool {
     matches!(client.steps[index], ClientStep::Read { for_update: true, .. })
+        && design.scenario.has_snapshots()
         && has_snapshot(&client.steps, index)
         && resource(design, client, index).is_some_and(|it| it.engine == Engine::Mysql && it.idempotency_key)
 }

@@ -5,7 +5,6 @@ use locklab_compare::Protection;
 use locklab_history::{ClientStep, Rejects};
 use locklab_locks::LockSpec;
 use locklab_scenario::{EditKind, ResourceStore, Scenario};
-use locklab_servers::database::Engine;
 use locklab_simulator::Plan;
 
 use super::{Design, rows, steps};
@@ -77,8 +76,8 @@ impl Design {
             return false;
         }
         let Ok(plan) = Plan::new(&self.scenario, &self.lock) else { return false };
-        let keeps_snapshot = plan.data.engine == Engine::Mysql
-            && plan.clients.iter().any(|client| rereads_in_transaction(&client.worker));
+        let keeps_snapshot =
+            self.scenario.has_snapshots() && plan.clients.iter().any(|client| rereads_in_transaction(&client.worker));
         self.protections().iter().any(|protection| protection.guard().detects_conflicts()) && keeps_snapshot
     }
 }

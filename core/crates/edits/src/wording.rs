@@ -117,6 +117,9 @@ pub fn instruction(current: &Design, design: &Design, edit: &Edit) -> Text {
         Edit::CallLast => tr!("call only after the write has succeeded"),
         Edit::DurableStore => tr!("move the data to a database"),
         Edit::Reset(key) if key == "on_acquire_failure" => tr!("stop if the lock is not acquired"),
+        Edit::Reset(key) if key == "on_acquire_error" => tr!("stop if locking ends with an error"),
+        Edit::ReleaseAfterError => tr!("unlock also after an acquire that ends with an error or a timeout"),
+        Edit::Requeue => tr!("put the message back if the lock is taken"),
         Edit::Reset(key) if key == "wait" => tr!("wait for the lock instead of giving up"),
         Edit::Reset(key) if key == "on_resource_timeout" => tr!("stop if a request times out"),
         Edit::Reset(key) => tr!("remove the setting `{key}`", key),
@@ -169,6 +172,9 @@ fn tested_values(current: &Design, design: &Design) -> Option<Text> {
     let values = Vec::from_iter(values.into_iter().flatten());
     let retry = attempts.map(|attempts| match design.protections().iter().any(|it| it.guard().detects_conflicts()) {
         true => tr!("Also retry a rejected write, with up to {attempts} attempts.", attempts),
+        false if design.scenario.has_serialization_failures() => {
+            tr!("Also retry after a serialization failure, with up to {attempts} attempts.", attempts)
+        }
         false => tr!("Also retry after a deadlock, with up to {attempts} attempts.", attempts),
     });
     let tested = (!values.is_empty()).then(|| tr!("Tested with {values}.", values = join_with_and(values)));
@@ -318,6 +324,9 @@ fn retry(current: &Design, design: &Design) -> Text {
     match new_setting(current, design, |client| client.write_attempts) {
         None => tr!("roll back before a retry"),
         Some(attempts) if has_conflicts => tr!("retry a rejected write, with up to {attempts} attempts", attempts),
+        Some(attempts) if design.scenario.has_serialization_failures() => {
+            tr!("retry after a serialization failure, with up to {attempts} attempts", attempts)
+        }
         Some(attempts) => tr!("retry an aborted transaction, with up to {attempts} attempts", attempts),
     }
 }

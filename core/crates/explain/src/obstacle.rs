@@ -59,6 +59,13 @@ fn store_error(trace: &Trace, client: ClientId, id: Option<EffectId>) -> Option<
             name = trace.name(client)
         ));
     }
+    if SqlCode::SERIALIZATION_FAILURE.matches(error) {
+        return Some(tr!(
+            "Another transaction had changed the row since {name}'s snapshot, so the database aborted {name}'s (error {code}).",
+            name = trace.name(client),
+            code = error.split(' ').next().unwrap_or_default()
+        ));
+    }
     Some(tr!("The store answered `{error}`.", error))
 }
 

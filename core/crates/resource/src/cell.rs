@@ -33,7 +33,7 @@ pub struct CellSpec {
     pub expires_after: Option<Span>,
     /// The kind of server.
     pub store: ResourceStore,
-    /// Whether the plain reads of a transaction all see the snapshot of the first one, as in MySQL.
+    /// Whether a plain read sees the snapshot of its transaction, but an update the newest row, as in MySQL.
     pub has_repeatable_reads: bool,
     /// The check on each update.
     pub guard: Guard,

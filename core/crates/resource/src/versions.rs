@@ -19,8 +19,8 @@ pub struct Versions {
     servers: LiteMap<Machine, CellValues>,
     cells: Vec<CellVersions>,
     transactions: LiteMap<ClientId, Transaction>,
-    /// Whether the plain reads of a transaction all see the snapshot of the first one, as in MySQL.
-    has_repeatable_reads: bool,
+    /// Whether a read that locks its rows sees the transaction's snapshot too, as in PostgreSQL.
+    locks_in_snapshot: bool,
     /// What has happened since the last call of [`Versions::take_effects`].
     effects: Vec<Effect>,
 }
@@ -42,14 +42,15 @@ struct Transaction {
 
 impl Versions {
     /// Creates the state in which each of `servers` has the initial values.
-    pub fn new(specs: &[CellSpec], servers: impl Iterator<Item = Machine>, has_repeatable_reads: bool) -> Versions {
+    pub fn new(specs: &[CellSpec], servers: impl Iterator<Item = Machine>, locks_in_snapshot: bool) -> Versions {
         let initial = |spec: &CellSpec| StoredValue { version: 0, value: spec.initial.clone() };
         let values: CellValues = specs.iter().map(initial).collect();
         Versions {
             servers: servers.map(|server| (server, values.clone())).collect(),
             cells: vec![CellVersions { newest: 0, reported: Some(0) }; specs.len()],
             transactions: LiteMap::new(),
-            has_repeatable_reads,
+            locks_in_snapshot,
+
             effects: Vec::new(),
         }
     }
@@ -138,8 +139,8 @@ impl Versions {
     }
 
     /// Follows a client's transaction. This needs every statement that the data's database completes, even the lock's.
-    /// The first [plain read](crate::Statement::is_plain_read) takes the transaction's snapshot.
-    pub fn on_statement(&mut self, server: Machine, client: ClientId, is_plain_read: bool, reply: &Reply) {
+
+    pub fn on_statement(&mut self, server: Machine, client: ClientId, uses_snapshot: bool, reply: &Reply) {
         let is_error = matches!(reply, Reply::Error(_));
         // A failed transaction accepts no further statement, so after a success it is over, or its session is.
         if !is_error && self.transactions.get(&client).is_some_and(|transaction| transaction.has_failed) {
@@ -162,12 +163,15 @@ impl Versions {
                 self.roll_back(client);
                 self.transactions.insert(client, Transaction { has_failed: true, ..Transaction::default() });
             }
-            _ if self.has_repeatable_reads && is_plain_read => {
-                if let Some(transaction) = self.transactions.get_mut(&client) {
-                    transaction.snapshot.get_or_insert_with(|| self.servers[&server].clone());
-                }
-            }
+            _ if uses_snapshot => self.take_snapshot(server, client),
             _ => {}
+        }
+    }
+
+    /// Takes the snapshot of a client's transaction, unless it has one.
+    pub fn take_snapshot(&mut self, server: Machine, client: ClientId) {
+        if let Some(transaction) = self.transactions.get_mut(&client) {
+            transaction.snapshot.get_or_insert_with(|| self.servers[&server].clone());
         }
     }
 
@@ -188,7 +192,7 @@ impl Versions {
             if let Some(result) = own.and_then(|update| update.outcome.result()) {
                 return result.version;
             }
-            if request.access == Access::Read && !spec.is_locking_read(request) {
+            if request.access == Access::Read && (self.locks_in_snapshot || !spec.is_locking_read(request)) {
                 values = transaction.snapshot.as_ref().unwrap_or(values);
             }
         }

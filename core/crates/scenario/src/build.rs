@@ -205,6 +205,7 @@ impl ClientSettings {
             operation: None,
             skip_if_done: false,
             on_acquire_failure: Reaction::Stop,
+            on_acquire_error: None,
             on_lock_lost: Reaction::Continue,
             on_write_rejected: Reaction::Stop,
             write_attempts: None,

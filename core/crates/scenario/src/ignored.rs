@@ -11,7 +11,7 @@ use locklab_locks::{LockSpec, ServerRequirement};
 use serde::{Deserialize, Serialize};
 
 use super::waiting::Waiting;
-use super::{ClientSettings, Scenario, Setting, Topology};
+use super::{ClientSettings, ResourceStore, Scenario, Setting, Topology};
 
 /// A setting that has no effect on a job.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -163,7 +163,9 @@ impl IgnoreRules<'_> {
     fn server_key_reason(&self, key: &str) -> Option<IgnoreReason> {
         let is_replaced = self.scenario.servers.topology.as_ref().is_some_and(|stated| *stated != self.topology);
         match key {
-            // This belongs to the data, whichever lock runs.
+            // These belong to the data, whichever lock runs.
+            "isolation" => (!self.scenario.stores_in(ResourceStore::Database) && self.topology != Topology::Database)
+                .then_some(IgnoreReason::FeatureOff),
             "innodb_lock_wait_timeout" => (!self.scenario.uses_mysql()).then_some(IgnoreReason::FeatureOff),
             _ if self.uses_no_server() => Some(IgnoreReason::NotUsedByLock),
             // This applies to every kind of server, and so also to replaced ones.
@@ -243,10 +245,14 @@ impl IgnoreRules<'_> {
             && !client.steps.contains(&ClientStep::Begin)
             && self.scenario.resources.iter().all(|resource| resource.guard_for(self.lock) == Guard::None);
         match key {
-            "wait" | "on_acquire_failure" | "on_lock_lost" | "shares_token" if !uses_lock(client) => {
+            "wait" | "on_acquire_failure" | "on_acquire_error" | "on_lock_lost" | "shares_token"
+                if !uses_lock(client) =>
+            {
                 Some(IgnoreReason::NotUsedBySteps)
             }
-            "wait" | "on_acquire_failure" | "on_lock_lost" | "shares_token" if self.lock.is_no_op() => {
+            "wait" | "on_acquire_failure" | "on_acquire_error" | "on_lock_lost" | "shares_token"
+                if self.lock.is_no_op() =>
+            {
                 Some(IgnoreReason::NotUsedByLock)
             }
             "wait" if !Waiting::of(self.lock).obeys(client.wait) => Some(IgnoreReason::NoPolling),

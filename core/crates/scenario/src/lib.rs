@@ -11,6 +11,7 @@ mod fault;
 mod fault_table;
 mod fault_type;
 mod ignored;
+mod isolation;
 mod key_template;
 pub mod library;
 mod lock_change;

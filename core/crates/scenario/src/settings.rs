@@ -13,7 +13,7 @@ use locklab_history::{CellId, ClientStep, DuplicateCost, Guard, Machine, Mode, R
 use locklab_i18n::Text;
 use locklab_locks::{ConnectionPolicy, Defaults, LockParameter, LockSpec, ServerRequirement, TokenFormat};
 use locklab_resource::ResourceStore;
-use locklab_servers::database::Engine;
+use locklab_servers::database::{Engine, Isolation};
 use locklab_servers::redis::Version;
 
 use super::{FailoverMode, KeyTemplate, Placeholder, Replication, ServerLimits};
@@ -33,6 +33,8 @@ pub struct ServerSettings {
     pub clocks: Vec<(Machine, i64, i64)>,
     /// The database options.
     pub database: DatabaseSettings,
+    /// The isolation level of the database. `None` is its default.
+    pub isolation: Option<Isolation>,
     /// The limits of ZooKeeper and MySQL.
     pub limits: ServerLimits,
     /// The time for which a restarted node stays unavailable (Redlock's delayed restart).
@@ -395,6 +397,8 @@ pub struct ClientSettings {
     pub skip_if_done: bool,
     /// The reaction to a failed acquisition. Defaults to [`Reaction::Stop`].
     pub on_acquire_failure: Reaction,
+    /// The reaction to an acquisition that ends with an error or a timeout, if that is another.
+    pub on_acquire_error: Option<Reaction>,
     /// The reaction to losing the lock. Defaults to [`Reaction::Continue`], as most libraries do not notify the caller.
     pub on_lock_lost: Reaction,
     /// The reaction to a rejected write. Defaults to [`Reaction::Stop`].
@@ -408,6 +412,11 @@ pub struct ClientSettings {
 }
 
 impl ClientSettings {
+    /// Returns what the client does if an acquisition ends with an error or a timeout.
+    pub fn reaction_to_acquire_error(&self) -> Reaction {
+        self.on_acquire_error.unwrap_or(self.on_acquire_failure)
+    }
+
     /// The `operation` that gives each client of a table its own.
     pub const OWN_OPERATION: &str = "{client}";
 

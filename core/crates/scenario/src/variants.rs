@@ -98,6 +98,7 @@ impl<'s> Variants<'s> {
         self.add_for(clients, |client| client.change_wait(default_wait));
         self.add_for(clients, |client| client.skip_if_done = default.skip_if_done);
         self.add_for(clients, |client| client.on_acquire_failure = default.on_acquire_failure);
+        self.add_for(clients, |client| client.on_acquire_error = default.on_acquire_error);
         self.add_for(clients, |client| client.on_lock_lost = default.on_lock_lost);
         // `write_attempts` requires `on_write_rejected = "retry"`, so it is reset along with that.
         self.add_for(clients, |client| {
@@ -148,6 +149,7 @@ impl<'s> Variants<'s> {
         add(&|servers| servers.delayed_restart = default.delayed_restart);
         add(&|servers| servers.database.pool_lifetime = default.database.pool_lifetime);
         add(&|servers| servers.database.keep_alive = default.database.keep_alive);
+        add(&|servers| servers.isolation = default.isolation);
         // The bounds are reset together, because one alone could pass the other.
         add(&|servers| servers.limits.session = default.limits.session);
         add(&|servers| servers.limits.innodb_lock_wait_timeout = default.limits.innodb_lock_wait_timeout);

@@ -493,6 +493,7 @@ fn client_plan(
         redelivery: client.redelivery,
         skip_if_done: client.skip_if_done,
         on_acquire_failure: client.on_acquire_failure,
+        on_acquire_error: client.reaction_to_acquire_error(),
         on_lock_lost: client.on_lock_lost,
         on_write_rejected: client.on_write_rejected,
         write_attempts: client.write_attempts,
@@ -552,7 +553,7 @@ fn worker(
 fn client_info(scenario: &Scenario, settings: &ClientSettings, client: &ClientPlan) -> ClientInfo {
     let series = &client.worker.requests.series;
     ClientInfo {
-        repeats_acquire: settings.on_acquire_failure.is_retry(),
+        repeats_acquire: settings.on_acquire_failure.is_retry() || settings.reaction_to_acquire_error().is_retry(),
         name: client.worker.name.to_string(),
         cell: (client.cell != CellId(0)).then_some(client.cell),
         effects: client.worker.requests.effects(&client.worker.steps),

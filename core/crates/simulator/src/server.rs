@@ -182,9 +182,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         if let Some(info) = self.replication_info(node, command) {
             executed.response = ServerResponse::Reply(info);
         }
-        if let ServerResponse::Reply(reply) = &executed.response {
-            self.follow_statement(Machine::Node(node), client, command, reply);
-        }
+        let reply = if let ServerResponse::Reply(reply) = &executed.response { Some(reply) } else { None };
+        self.follow_statement(Machine::Node(node), client, command, reply);
         Ok(executed)
     }
 
@@ -236,7 +235,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         let blocked = self.node(node).blocked.remove(position);
         let Blocked { incarnation, request, phase, .. } = blocked;
         let Some((_, result)) = self.resume_procedure(Machine::Node(node), client, &reply)? else {
-            self.follow_statement(Machine::Node(node), client, &blocked.command, &reply);
+            self.follow_statement(Machine::Node(node), client, &blocked.command, Some(&reply));
             self.emit_effects();
             self.send_reply(client, incarnation, node, request, phase, reply.into());
             return Ok(());

@@ -4,6 +4,7 @@ mod advice;
 mod baseline;
 mod contract;
 pub mod designs;
+mod errors;
 mod listing;
 mod lock_need;
 mod one_verdict;

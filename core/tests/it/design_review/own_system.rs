@@ -78,6 +78,24 @@ fn the_crash_that_loses_a_message_comes_before_rarer_damage() {
 }
 
 #[test]
+fn a_message_that_another_worker_does_later_is_no_repeat() {
+    let settings = ["on_acquire_failure=requeue", "redeliver_after=", "visibility_timeout=30s"];
+    let (line, _) = headline(&with(input!("try-lock-consumer"), &settings));
+    assert!(line.starts_with("No damage") && !line.contains("repeat"), "{line}");
+}
+
+#[test]
+fn a_message_that_is_lost_to_a_rejection_or_to_an_endless_wait_gets_that_cause() {
+    let rejected = ["on_write_rejected=stop", "redeliver_after=30s", "resource.idempotency_key=true"];
+    let review = review_under(FailureMode::Pause, with(input!("ignored-row-count"), &rejected));
+    assert_eq!(review.steps[0].edits, ["retry"]);
+    let unanswered = ["wait=forever", "fault=[{ drop = 'request', at = 'A-1.write-sent' }]"];
+    let review = review_under(FailureMode::Evict, with(input!("try-lock-consumer"), &unanswered));
+    assert!(review.diagnosis.example.unwrap().story.english().contains("has no timeout"));
+    assert_eq!(review.steps[0].edits, ["timeout"]);
+}
+
+#[test]
 fn a_queue_survives_faults_up_to_the_stated_time() {
     for (wait, seconds, time) in [("wait=3s", 60, "1 min"), ("wait=1ms", 30, "30 s")] {
         let review = review_under(FailureMode::CrashServer, with(input!("queued-deposits"), &["ttl=5s", wait]));

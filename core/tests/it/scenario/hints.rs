@@ -91,7 +91,7 @@ fn a_first_mistake_gets_one_error_that_says_what_to_write() {
         ("lock.wait_time=3s", "`wait`"),
         ("lock.retry=3", "delay between attempts"),
         ("lock.retries=3", "delay between attempts"),
-        ("resource.isolation=serializable", "not modelled"),
+        ("resource.isolation=serializable", "in [servers]"),
     ] {
         let hint = hint(&with(&[mistake]));
         assert!(hint.contains(advice), "{mistake}: {hint}");

@@ -45,7 +45,9 @@ pub(super) fn relied_on(scenario: &Scenario, lock: &LockSpec, history: &History,
     add("keep_alive", loses_session && !stated.contains("servers", "keep_alive"), notices);
     add("fence_reads", fences_reads, tr!("reads also check and record the token"));
     for key in ["on_acquire_failure", "on_resource_timeout"] {
-        add(key, reacts_by_default(key), tr!("a client stops at an error"));
+        let has_own_key =
+            key == "on_acquire_failure" && scenario.clients.iter().any(|it| it.on_acquire_error.is_some());
+        add(key, reacts_by_default(key) && !has_own_key, tr!("a client stops at an error"));
     }
     let goes_on = scenario.clients.iter().any(|client| client.steps.iter().filter(|it| it.is_effect()).count() > 1);
     let stops = tr!("a client stops if its update is rejected");
@@ -63,10 +65,11 @@ pub(super) fn library_wait(scenario: &Scenario, lock: &LockSpec, report: &Report
     Some(tr!("{default} (`{key}`)", default, key = "wait"))
 }
 
-/// Returns a clause for each limit with which a server overruled a client in this run.
+/// Returns a clause for each limit with which a server overruled a client in this run, and for its isolation level.
 pub(super) fn server_limits(scenario: &Scenario, lock: &LockSpec, history: &History) -> Vec<Text> {
     let ends_wait = scenario.uses_mysql() && history.events.iter().any(|event| is_lock_timeout(&event.kind));
-    scenario.describe_granted_ttl(lock).into_iter().chain(ends_wait.then(|| scenario.describe_row_wait())).collect()
+    let row_wait = ends_wait.then(|| scenario.describe_row_wait());
+    [scenario.describe_granted_ttl(lock), row_wait, scenario.describe_isolation(lock)].into_iter().flatten().collect()
 }
 
 fn is_lock_timeout(event: &EventKind) -> bool {

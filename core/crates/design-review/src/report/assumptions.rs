@@ -11,7 +11,6 @@ use locklab_history::{ClientStep, Rejects};
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
 use locklab_scenario::{DuplicateCost, EditKind, FaultKind, ResourceStore, StatedKeys, Topology};
-use locklab_servers::database::Engine;
 
 use super::wording::{data_name, lock_server};
 use crate::{Review, TestBed};
@@ -27,10 +26,11 @@ pub(super) fn assumptions(review: &Review, fixed: &TestBed, stated: &StatedKeys)
     [of_data(&fixed.design), parents, of_edits, of_requests(&fixed.design), of_lock(fixed), defaults].concat()
 }
 
-/// Returns a sentence for each limit of a server that the design's own times exceed.
+/// Returns a sentence for each limit of a server that the design's own times exceed, and for its isolation level.
 pub(super) fn server_limits(design: &Design) -> Vec<Text> {
     let row_wait = design.can_outlast_row_wait().then(|| design.scenario.describe_row_wait());
-    let clauses = design.scenario.describe_granted_ttl(&design.lock).into_iter().chain(row_wait);
+    let level = design.scenario.describe_isolation(&design.lock).map(|clause| clause.capitalized());
+    let clauses = design.scenario.describe_granted_ttl(&design.lock).into_iter().chain(row_wait).chain(level);
     clauses.map(|clause| tr!("{result}.", result = clause)).collect()
 }
 
@@ -49,7 +49,7 @@ fn of_data(design: &Design) -> Vec<Text> {
             false => tr!("the store checks the fencing token on writes"),
         });
     }
-    clauses.extend(isolation(design));
+    clauses.extend(design.scenario.describe_isolation(&design.lock).into_iter().chain(no_outer_transaction(design)));
     clauses.extend(design.scenario.row_wait_limit(&design.lock).map(|_| design.scenario.describe_row_wait()));
     let retries = design.writers().any(|client| client.on_write_rejected.is_retry() || client.redelivery.is_some());
     clauses.extend((retries && design.longest_work() > Span::ZERO).then(|| tr!("the work is safe to repeat")));
@@ -70,13 +70,11 @@ fn parents(design: &Design) -> Vec<Text> {
 }
 
 /// A read under the lock must see the last holder's commit, which an older snapshot would hide.
-fn isolation(design: &Design) -> Option<Text> {
-    let in_database = design.scenario.resources.iter().find(|it| it.stored_in == ResourceStore::Database)?;
+fn no_outer_transaction(design: &Design) -> Option<Text> {
+    let reads = design.scenario.stores_in(ResourceStore::Database) && design.steps().any(|step| step.is_read());
     let has_transaction = design.scenario.has_step(ClientStep::Begin) || design.lock.is_transaction_scoped();
-    design.steps().any(|step| step.is_read()).then(|| match in_database.engine {
-        Engine::Postgres if has_transaction => tr!("transactions use READ COMMITTED"),
-        Engine::Postgres | Engine::Mysql => tr!("no outer transaction encloses this code"),
-    })
+    (reads && (design.scenario.has_snapshots() || !has_transaction))
+        .then(|| tr!("no outer transaction encloses this code"))
 }
 
 fn of_requests(design: &Design) -> Vec<Text> {
@@ -151,7 +149,8 @@ fn defaults(current: &Design, fixed: &Design, stated: &StatedKeys) -> Vec<Text> 
     }
     let mut lockers =
         (0..).map(ClientId).zip(&fixed.scenario.clients).filter(|(_, it)| fixed.scenario.keys_of(it).next().is_some());
-    let stops = fixed.takes_lock() && lockers.any(|(id, _)| !stated.client_has(id, "on_acquire_failure"));
+    let stops = fixed.takes_lock()
+        && lockers.any(|(id, it)| !stated.client_has(id, "on_acquire_failure") && it.on_acquire_error.is_none());
     clauses.extend(stops.then(|| tr!("a client stops if locking fails")));
     let has_session = fixed.takes_lock() && (fixed.lock.is_session_scoped() || fixed.lock.is_transaction_scoped());
     if has_session && !stated.contains("servers", "keep_alive") {

@@ -138,8 +138,10 @@ impl Describer<'_> {
             };
             parts.push(mark_unless(client.stated_wait(&self.design.scenario.lock).is_some(), wait));
         }
-        if client.on_acquire_failure == Reaction::Continue {
-            parts.push(tr!("goes on without the lock"));
+        match (client.on_acquire_failure, client.reaction_to_acquire_error()) {
+            (Reaction::Continue, _) => parts.push(tr!("goes on without the lock")),
+            (_, Reaction::Continue) => parts.push(tr!("goes on without the lock after an error")),
+            _ => {}
         }
         if self.design.scenario.has_own_clock_or_link(id) {
             parts.push(tr!("with its own clock or latency"));

@@ -33,6 +33,7 @@ impl Hosts {
                 wait: host.wait,
                 states_default_wait: host.states_default_wait,
                 on_acquire_failure: host.on_acquire_failure,
+                on_acquire_error: host.on_acquire_error,
                 skip_if_done: host.skip_if_done,
                 ..client.clone()
             };

@@ -4,7 +4,7 @@ use locklab_application::Reaction;
 use locklab_compare::Protection;
 use locklab_explain::CauseKind;
 use locklab_history::time::Span;
-use locklab_history::{Guard, History, UpdateRule};
+use locklab_history::{ClientEvent, EventKind, Guard, History, LockEvent, LockFailure, UpdateRule};
 use locklab_i18n::{Message, Text, msg, tr};
 use locklab_locks::ServerRequirement;
 use locklab_scenario::{ClientSettings, ResourceStore};
@@ -144,6 +144,11 @@ pub const ROW_ORDER: Change = Change::new(msg!("row order"), |_| Some(Edit::RowO
 pub const REENTRY: Change = Change::new(msg!("re-entry"), |_| Some(Edit::Reentrant));
 pub const LOOK_AGAIN: Change = Change::new(msg!("look again under the lock"), |_| Some(Edit::LookAgain));
 pub const STOP_WITHOUT_LOCK: Change = Change::new(msg!("stop without the lock"), |_| reset("on_acquire_failure"));
+pub const STOP_AFTER_ERROR: Change = Change::new(msg!("stop if the lock's server is down"), |design| {
+    reset("on_acquire_error").filter(|_| design.writers().any(|it| it.on_acquire_error == Some(Reaction::Continue)))
+});
+pub const RELEASE_AFTER_ERROR: Change =
+    Change::sized(msg!("release after an acquire that timed out"), Size::Any(release_after_error));
 pub const LONGER_WAIT: Change = Change::new(msg!("a longer wait"), contention::longer_wait);
 pub const NO_WAIT_LIMIT: Change = Change::new(msg!("wait without a limit"), |design| {
     reset("wait").filter(|_| design.is_job() && design.lock.library.is_none_or(|library| library.can_wait))
@@ -186,11 +191,22 @@ pub const CALL_LAST: Change = Change::new(msg!("call last"), |_| Some(Edit::Call
 pub const CLAIM: Change = Change::new(msg!("a claim"), |_| Some(Edit::Claim)).with(Caveat::LostRun);
 pub const NO_CLAIM: Change = Change::new(msg!("no claim"), |_| Some(Edit::RemoveClaim));
 pub const REDELIVERY: Change = Change::new(msg!("redelivery"), |it| (!it.has_queue()).then_some(Edit::Redelivery));
+pub const REQUEUE: Change = Change::new(msg!("put the message back"), |_| Some(Edit::Requeue));
 pub const LATER_DELIVERIES: Change =
     Change::new(msg!("a longer delay between deliveries"), |it| it.has_queue().then_some(Edit::Redelivery));
 
 fn repair(design: &Design) -> Option<Edit> {
     LockRepair::of(design).map(|repair| Edit::RepairLock(repair.into()))
+}
+
+/// Only a release that checks the owner is harmless without the lock, and a library may refuse to send one.
+fn release_after_error(design: &Design, run: &History) -> Vec<Edit> {
+    let has_timed_out = run.events.iter().any(|event| {
+        let EventKind::Client { event: ClientEvent::Lock { event, .. }, .. } = &event.kind else { return false };
+        matches!(event, LockEvent::AcquireFailed { reason: LockFailure::TimedOut | LockFailure::Disconnected })
+    });
+    let is_own_code = design.lock.library.is_none() && design.lock.sends_token();
+    Vec::from_iter((has_timed_out && is_own_code && repair(design).is_none()).then_some(Edit::ReleaseAfterError))
 }
 
 fn renewal_of_new_lease(design: &Design) -> Option<Edit> {

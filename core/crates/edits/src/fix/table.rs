@@ -21,7 +21,7 @@ use super::change::*;
 pub static TABLE: &[Row] = &[
     row(LockDefect, Any, &[
         Cure(&[REPAIR_LOCK, RENEW_NEW_LEASE]), Cure(&[REPAIR_LOCK, RENEW]), Cure(&[RESET_OPTION]),
-        Cure(&[LOCK_IN_TRANSACTION]), AsFor(LostLease),
+        Cure(&[LOCK_IN_TRANSACTION]), Cure(&[RELEASE_AFTER_ERROR]), AsFor(LostLease),
     ]),
     row(LongWork, Any, &[Cure(&[REPAIR_LOCK, RENEW]), Cure(&[LONGER_TTL]), AsFor(LostLease)]),
     row(LateRenewal, Any, &[Cure(&[RENEW_SOONER, TIMEOUT]), AsFor(LostLease)]),
@@ -40,7 +40,7 @@ pub static TABLE: &[Row] = &[
     row(ReadBeforeLock, Any, &[Cure(&[READ_INSIDE]), AsFor(LostLease)]),
     row(WriteAfterLock, Any, &[Cure(&[WRITE_INSIDE, WORK_INSIDE]), AsFor(LostLease)]),
     row(DifferentKeys, Any, &[Cure(&[SAME_LOCK]), AsFor(LostLease)]),
-    row(IgnoredRefusal, Any, &[Cure(&[STOP_WITHOUT_LOCK, LONGER_WAIT]), AsFor(LostLease)]),
+    row(IgnoredRefusal, Any, &[Cure(&[STOP_WITHOUT_LOCK, STOP_AFTER_ERROR, LONGER_WAIT]), AsFor(LostLease)]),
     row(NoLock, ScheduledJob, &[Cure(&[CLAIM]), Mitigation(&[ADD_LOCK, MINIMUM_HOLD])]),
     row(NoLock, Any, &[AsFor(LostLease), Cure(&[ADD_LOCK, LOOK_AGAIN]), Cure(&[ADD_LOCK, MINIMUM_HOLD])]),
     row(NoCheck, Any, &[AsFor(LostLease)]),
@@ -90,8 +90,8 @@ pub static TABLE: &[Row] = &[
     ]),
     row(UnfencedRead, Any, &[Cure(&[FENCING])]),
     row(GivesUp, Any, &[
-        Cure(&[ROW_ORDER]), Cure(&[COMMIT_INSIDE]), Cure(&[NEW_TRANSACTION]), Cure(&[RETRY]), Cure(&[LONGER_WAIT]),
-        Cure(&[NO_WAIT_LIMIT]), Cure(&[RESET_OPTION]), Cure(&[VERSION]),
+        Cure(&[ROW_ORDER]), Cure(&[REENTRY]), Cure(&[COMMIT_INSIDE]), Cure(&[NEW_TRANSACTION]), Cure(&[RETRY]),
+        Cure(&[REQUEUE]), Cure(&[LONGER_WAIT]), Cure(&[NO_WAIT_LIMIT]), Cure(&[RESET_OPTION]), Cure(&[VERSION]),
     ]),
     row(SlowPolling, Any, &[Cure(&[SHORTER_SLEEP]), AsFor(GivesUp)]),
     row(NearMiss, Any, &[Cure(&[LONGER_TTL]), Cure(&[REPAIR_LOCK, RENEW])]),

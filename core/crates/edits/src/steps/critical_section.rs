@@ -70,7 +70,7 @@ fn find(misplaced: MisplacedStep, client: &ClientSettings, lock: usize, scenario
         }
         MisplacedStep::Begin => {
             let (begin, _) = transaction_around(steps, lock)?;
-            let has_snapshots = scenario.uses_mysql();
+            let has_snapshots = scenario.has_snapshots();
             let has_read =
                 steps[begin..lock].iter().any(|step| step.is_read() && is_in_database(client, *step, scenario));
             let writes_from_old_snapshot = has_snapshots && has_read && writes.next().is_some();

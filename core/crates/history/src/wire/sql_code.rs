@@ -18,14 +18,17 @@ impl SqlCode {
     pub const LOCK_TIMEOUT: SqlCode = SqlCode { postgres: "55P03", mysql: "1205" };
     /// A statement with `NOWAIT` has met a locked row.
     pub const ROW_LOCKED: SqlCode = SqlCode { postgres: "55P03", mysql: "3572" };
+    /// Under snapshot isolation, another transaction has changed the row since the snapshot.
+    pub const SERIALIZATION_FAILURE: SqlCode = SqlCode { postgres: "40001", mysql: "1020" };
     /// The statement has run for too long.
     pub const STATEMENT_TIMEOUT: SqlCode = SqlCode { postgres: "57014", mysql: "3024" };
 
-    const ALL: [SqlCode; 5] = [
+    const ALL: [SqlCode; 6] = [
         SqlCode::DEADLOCK,
         SqlCode::DUPLICATE_KEY,
         SqlCode::LOCK_TIMEOUT,
         SqlCode::ROW_LOCKED,
+        SqlCode::SERIALIZATION_FAILURE,
         SqlCode::STATEMENT_TIMEOUT,
     ];
 

@@ -46,10 +46,7 @@ const MISTAKEN_KEYS: &[MistakenKey] = &[
     MistakenKey {
         names: &["isolation", "isolationlevel"],
         tables: &["", "[resource]", "[[resource]]", "[[client]]", "[servers]"],
-        advice: msg!(
-            "isolation levels are not modelled; delete this key to get the database's default: READ COMMITTED in \
-             PostgreSQL, and REPEATABLE READ in MySQL"
-        ),
+        advice: msg!("in [servers], write for example `isolation = \"read-committed\"`"),
     },
 ];
 

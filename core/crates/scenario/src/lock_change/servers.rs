@@ -80,7 +80,8 @@ fn replace(
     if map.target != Some(Topology::ZooKeeper) {
         limits.session = servers.limits.session;
     }
-    scenario.servers = ServerSettings { clocks: std::mem::take(&mut scenario.servers.clocks), limits, ..servers };
+    let (clocks, isolation) = (std::mem::take(&mut scenario.servers.clocks), scenario.servers.isolation);
+    scenario.servers = ServerSettings { clocks, isolation, limits, ..servers };
     if leaves_data_behind(scenario, map, has_redis_for_data) {
         adaptations.push(separate_data(scenario));
     }

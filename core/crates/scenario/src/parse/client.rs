@@ -54,6 +54,9 @@ pub(super) const KEYS: &[Key] = &[
     Key::optional("on_acquire_failure", ValueType::Keyword(|| keywords(&ACQUIRE_REACTIONS)), || {
         tr!("The action if the acquire fails.")
     }),
+    Key::optional("on_acquire_error", ValueType::Keyword(|| keywords(&ACQUIRE_REACTIONS)), || {
+        tr!("The action if the acquire ends with an error or a timeout. The default is `on_acquire_failure`.")
+    }),
     Key::optional("on_lock_lost", ValueType::Keyword(|| keywords(&REACTIONS)), || {
         tr!("The action if the client learns that it has lost the lock.")
     }),
@@ -81,8 +84,8 @@ pub(crate) const REACTIONS: [(&str, Reaction); 3] =
     [("stop", Reaction::Stop), ("continue", Reaction::Continue), ("retry", Reaction::Retry)];
 
 /// The reactions to a failed acquisition.
-pub(crate) const ACQUIRE_REACTIONS: [(&str, Reaction); 4] =
-    [REACTIONS[0], REACTIONS[1], REACTIONS[2], ("unlock", Reaction::Unlock)];
+pub(crate) const ACQUIRE_REACTIONS: [(&str, Reaction); 5] =
+    [REACTIONS[0], REACTIONS[1], REACTIONS[2], ("unlock", Reaction::Unlock), ("requeue", Reaction::Requeue)];
 
 /// The reactions to a rejected write.
 pub(crate) const WRITE_REACTIONS: [(&str, Reaction); 4] =
@@ -181,6 +184,7 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
         operation: fields.string("operation", diagnostics).map(|name| template(name.text, context.resources).into()),
         skip_if_done,
         on_acquire_failure,
+        on_acquire_error: fields.one_of("on_acquire_error", &ACQUIRE_REACTIONS, diagnostics),
         on_lock_lost,
         on_write_rejected,
         write_attempts,

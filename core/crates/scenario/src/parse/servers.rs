@@ -2,6 +2,7 @@
 
 use locklab_history::time::Span;
 use locklab_i18n::{msg, tr};
+use locklab_servers::database::Isolation;
 use locklab_servers::redis::Version;
 use locklab_servers::zookeeper::SessionBounds;
 
@@ -54,6 +55,9 @@ pub(super) const KEYS: &[Key] = &[
     Key::optional("max_session_timeout", ValueType::Duration, || {
         tr!("ZooKeeper's maxSessionTimeout: the longest session that it grants.")
     }),
+    Key::optional("isolation", ValueType::Keyword(|| keywords(&ISOLATION_LEVELS)), || {
+        tr!("The isolation level of the database. \"snapshot\" is the default of MariaDB 11.6.2 and later.")
+    }),
     Key::optional("innodb_lock_wait_timeout", ValueType::Duration, || {
         tr!("How long a statement waits for a row in MySQL before it fails.")
     }),
@@ -73,6 +77,12 @@ pub(crate) const PERSISTENCE_MODES: [(&str, Persistence); 3] =
 
 pub(crate) const MEMORY_STATES: [(&str, Memory); 2] = [("available", Memory::Available), ("full", Memory::Full)];
 
+pub(crate) const ISOLATION_LEVELS: [(&str, Isolation); 3] = [
+    ("read-committed", Isolation::ReadCommitted),
+    ("repeatable-read", Isolation::RepeatableRead),
+    ("snapshot", Isolation::Snapshot),
+];
+
 /// Whether clients connect through a pooler.
 const POOLERS: [(&str, bool); 2] = [("none", false), ("transaction", true)];
 
@@ -91,6 +101,7 @@ pub(super) fn servers(fields: Option<&Fields>, diagnostics: &mut Diagnostics) ->
     settings.delayed_restart = limits::DELAYED_RESTART.read(fields, diagnostics).unwrap_or_default();
     settings.version = version(fields, diagnostics).unwrap_or_default();
     settings.database = database(fields, settings.topology.as_ref(), diagnostics);
+    settings.isolation = fields.one_of("isolation", &ISOLATION_LEVELS, diagnostics);
     settings.limits = server_limits(fields, diagnostics);
     settings
 }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use locklab_application::Reaction;
 use locklab_history::{CellId, ClientStep};
 use locklab_i18n::{Text, tr};
 
@@ -78,6 +79,14 @@ pub(crate) fn settings(client: &ClientSettings, states_amount: bool, resources: 
     if client.write_attempts.is_some() && !client.on_write_rejected.is_retry() {
         let problem = Problem::at_key("write_attempts", tr!("`write_attempts` has no effect without retries"));
         problems.push(problem.hint(tr!("set `on_write_rejected = \"retry\"`")));
+    }
+    for (key, reaction) in
+        [("on_acquire_failure", Some(client.on_acquire_failure)), ("on_acquire_error", client.on_acquire_error)]
+    {
+        if reaction == Some(Reaction::Requeue) && client.redelivery.is_none() {
+            let problem = Problem::at_value(key, tr!("\"requeue\" needs a queue"));
+            problems.push(problem.hint(tr!("set `redeliver_after` or `visibility_timeout`")));
+        }
     }
     problems.extend(job(client, resources));
     problems.extend(client.operation.as_deref().and_then(|text| operation(text, resources)));

@@ -49,6 +49,7 @@ pub(super) fn machine(scenario: &Scenario, machine: Machine) -> Option<Problem> 
 pub(super) fn reactions(client: &ClientSettings) -> Option<Problem> {
     let reactions = [
         ("on_acquire_failure", client.on_acquire_failure, &ACQUIRE_REACTIONS[..]),
+        ("on_acquire_error", client.reaction_to_acquire_error(), &ACQUIRE_REACTIONS[..]),
         ("on_lock_lost", client.on_lock_lost, &REACTIONS[..]),
         ("on_write_rejected", client.on_write_rejected, &WRITE_REACTIONS[..]),
         ("on_resource_timeout", client.on_resource_timeout, &REACTIONS[..]),

@@ -49,8 +49,9 @@ fn add_settings(table: &mut Table, client: &ClientSettings, scenario: &Scenario)
     table.add_with_default("skip_if_done", client.skip_if_done, default.skip_if_done);
     table.add_entry("wait", time_limit(client.wait), client.stated_wait(&scenario.lock).is_none());
     // Write even a reaction that its key does not allow, so that the parser can reject it.
-    let reactions = [ACQUIRE_REACTIONS, WRITE_REACTIONS].concat();
+    let reactions = [&ACQUIRE_REACTIONS[..], &WRITE_REACTIONS].concat();
     table.add_keyword("on_acquire_failure", &reactions, client.on_acquire_failure, default.on_acquire_failure);
+    table.add_some("on_acquire_error", client.on_acquire_error.map(|reaction| keyword(&reactions, &reaction)));
     table.add_keyword("on_lock_lost", &reactions, client.on_lock_lost, default.on_lock_lost);
     table.add_keyword("on_write_rejected", &reactions, client.on_write_rejected, default.on_write_rejected);
     table.add_some("write_attempts", client.write_attempts);

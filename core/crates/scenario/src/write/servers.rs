@@ -4,7 +4,7 @@ use locklab_history::time::Span;
 
 use super::names::Names;
 use super::table::{Table, keyword};
-use crate::parse::servers::{MEMORY_STATES, PERSISTENCE_MODES, SERVICES};
+use crate::parse::servers::{ISOLATION_LEVELS, MEMORY_STATES, PERSISTENCE_MODES, SERVICES};
 use crate::{DatabaseSettings, FailoverMode, LinkSettings, NetworkSettings, Replication, ServerSettings, Topology};
 
 const PPM_PER_PERCENT: u32 = 10_000;
@@ -32,6 +32,7 @@ pub(super) fn servers(servers: &ServerSettings) -> Table {
     }
     table.add_with_default("keep_alive", servers.database.keep_alive, default.database.keep_alive);
     servers.limits.changed_session_bounds().for_each(|(key, bound, _)| table.add(key, bound));
+    table.add_some("isolation", servers.isolation.map(|level| keyword(&ISOLATION_LEVELS, &level)));
     let row_wait = servers.limits.innodb_lock_wait_timeout;
     table.add_with_default("innodb_lock_wait_timeout", row_wait, default.limits.innodb_lock_wait_timeout);
     table

@@ -63,6 +63,14 @@ impl SqlError {
         SqlError::in_both(SqlCode::DEADLOCK, "deadlock detected", "Deadlock found when trying to get lock")
     }
 
+    pub(super) fn serialization_failure() -> SqlError {
+        SqlError::in_both(
+            SqlCode::SERIALIZATION_FAILURE,
+            "could not serialize access due to concurrent update",
+            "Record has changed since last read",
+        )
+    }
+
     pub(super) fn lock_timeout() -> SqlError {
         SqlError::in_both(
             SqlCode::LOCK_TIMEOUT,

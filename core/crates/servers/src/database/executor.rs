@@ -14,7 +14,7 @@ use super::session::{LockWait, Peer, Progress, Session, Sleep, Transaction, Tran
 use super::session_id::SessionId;
 use super::sql::SqlStatement;
 use super::table::Row;
-use super::{ConnectionMode, Database, SqlError};
+use super::{ConnectionMode, Database, Engine, SqlError};
 use crate::{CommandOutcome, Delivery, Execution};
 
 /// Processes one event (a statement, disconnect or timer) and resumes the statements that it unblocks.
@@ -275,7 +275,7 @@ impl<'a> Executor<'a> {
     }
 
     fn commit(&mut self, session: SessionId) {
-        let wall = self.now.wall;
+        let (wall, engine) = (self.now.wall, self.database.settings.engine);
         let Some(state) = self.session_mut(session) else { return };
         let Some(transaction) = state.transaction.take() else { return };
         let peer = state.peer;
@@ -294,7 +294,9 @@ impl<'a> Executor<'a> {
                 (_, None) => false,
             };
             let others = self.database.sessions.iter_mut().filter_map(|(_, other)| other.transaction.as_mut());
-            for read_view in others.filter_map(|other| other.read_view.as_mut()) {
+            // InnoDB makes no new version of a row that keeps its values.
+            let is_new_version = engine == Engine::Postgres || row.committed != pending.values;
+            for read_view in others.filter_map(|other| other.read_view.as_mut()).filter(|_| is_new_version) {
                 read_view.try_insert((table.name.clone(), key.clone()), row.committed.clone());
             }
             row.committed = pending.values;

@@ -129,6 +129,10 @@ impl LockTable {
         self.grant_to_waiters(|other, _| other == target)
     }
 
+    pub fn is_free(&self, target: &LockTarget) -> bool {
+        !self.held.contains_key(target)
+    }
+
     /// Grants each fully released lock that matches `filter` to its first waiter, or removes the lock if it has no
     /// waiters. Returns the new holders.
     fn grant_to_waiters(&mut self, filter: impl Fn(&LockTarget, &HeldLock) -> bool) -> Vec<SessionId> {

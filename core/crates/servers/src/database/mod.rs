@@ -6,7 +6,7 @@
 //!   row locks then pass to the waiters in FIFO order.
 //! - The isolation level is `READ COMMITTED`: a statement sees the rows committed before it began, plus its own
 //!   transaction's changes. After waiting for a row, it re-evaluates `WHERE` and skips the row if it no longer matches.
-//!   [`Engine::Mysql`] selects MySQL's default level instead.
+//!   [`Engine::Mysql`] and [`Isolation`] select other behaviors.
 //! - A waiter checks for a deadlock once, after `deadlock_timeout`, and fails with 40P01 if it is part of a cycle.
 //! - In MySQL, a wait for a row fails with 1205 after `innodb_lock_wait_timeout`. Like any error, that aborts the
 //!   transaction here, while InnoDB undoes only the statement and leaves the rollback to the client.
@@ -73,7 +73,7 @@ mod tests;
 
 pub use datum::{Datum, Type};
 pub use error::SqlError;
-pub use settings::{ConnectionMode, DatabaseConfig, Engine};
+pub use settings::{ConnectionMode, DatabaseConfig, Engine, Isolation};
 
 use std::sync::Arc;
 

@@ -19,7 +19,7 @@ use super::sql::{
     SqlStatement,
 };
 use super::table::{EvalContext, Pending, Table, Values};
-use super::{Engine, SqlError};
+use super::{Engine, Isolation, SqlError};
 
 /// The per-row work of an `UPDATE`, a `DELETE` or a `SELECT ... FOR UPDATE`.
 struct Scan<'a> {
@@ -64,6 +64,12 @@ impl Executor<'_> {
         session: SessionId,
         statement: &SqlStatement,
     ) -> Result<Vec<SnapshotRow>, SqlError> {
+        let is_plain_read = matches!(statement, SqlStatement::Select { locking: None, .. });
+        if self.database.settings.uses_snapshot(is_plain_read)
+            && let Some(transaction) = self.session_mut(session).and_then(|state| state.transaction.as_mut())
+        {
+            transaction.read_view.get_or_insert_default();
+        }
         let (table, filter) = match statement {
             SqlStatement::Update { table, assignments, filter, returning } => {
                 let relation = self.table(table)?;
@@ -97,13 +103,7 @@ impl Executor<'_> {
             relation.column(column)?;
             check_names(relation, expression)?;
         }
-        let is_plain_read = matches!(statement, SqlStatement::Select { locking: None, .. });
-        if is_plain_read
-            && self.database.settings.engine == Engine::Mysql
-            && let Some(transaction) = self.session_mut(session).and_then(|state| state.transaction.as_mut())
-        {
-            transaction.read_view.get_or_insert_default();
-        }
+
         self.matching_rows(session, self.table(table)?, filter, is_plain_read)
     }
 
@@ -123,7 +123,8 @@ impl Executor<'_> {
         is_plain_read: bool,
     ) -> Result<Vec<SnapshotRow>, SqlError> {
         let transaction = self.database.sessions.get(&session).and_then(|state| state.transaction.as_ref());
-        let read_view = transaction.and_then(|transaction| transaction.read_view.as_ref()).filter(|_| is_plain_read);
+        let read_view = transaction.and_then(|transaction| transaction.read_view.as_ref());
+        let read_view = read_view.filter(|_| self.database.settings.uses_snapshot(is_plain_read));
         let keys: BTreeSet<Datum> = match relation.key_in(filter) {
             Some(key) => BTreeSet::from([key]),
             None => {
@@ -221,7 +222,10 @@ impl Executor<'_> {
 
     /// Locks a row and re-evaluates the filter, because the row may have changed since the snapshot.
     fn lock_row(&mut self, session: SessionId, scan: &Scan<'_>, row: &SnapshotRow) -> Result<RowLock, SqlError> {
+        self.check_unchanged(session, scan.table, &row.key)?;
         let target = LockTarget::Row(scan.table.clone(), row.key.clone());
+        let was_free = self.database.locks.is_free(&target);
+
         if !self.try_lock(&target, session, LockScope::Transaction) {
             return match scan.locking {
                 Locking::SkipLocked => Ok(RowLock::Skipped),
@@ -241,9 +245,30 @@ impl Executor<'_> {
             self.woken.extend(woken);
             return Ok(RowLock::Skipped);
         };
-        // As in PostgreSQL, a row that no longer matches stays locked until the transaction ends.
         let matches = self.eval_context(session, relation, Some(&values)).matches(scan.filter)?;
+        // A row that does not match stays locked, except that InnoDB at `READ COMMITTED` frees one that it has just
+        // locked without a wait.
+        let settings = &self.database.settings;
+        if !matches && was_free && (settings.engine, settings.level()) == (Engine::Mysql, Isolation::ReadCommitted) {
+            self.database.locks.release_row(&target, session);
+        }
         Ok(if matches { RowLock::Locked(values) } else { RowLock::Skipped })
+    }
+
+    /// Under snapshot isolation, fails if another transaction has changed a row since this one's snapshot.
+    fn check_unchanged(&self, session: SessionId, table: &Arc<str>, key: &Datum) -> Result<(), SqlError> {
+        let (settings, row) = (&self.database.settings, (table.clone(), key.clone()));
+        let transaction = self.database.sessions.get(&session).and_then(|state| state.transaction.as_ref());
+        let has_changed = transaction.is_some_and(|it| {
+            it.read_view.as_ref().is_some_and(|view| view.contains_key(&row)) && !it.touched.contains(&row)
+        });
+        // InnoDB looks only at the newest version, and waits first if that is uncommitted.
+        let is_pending = self.table(table)?.rows.get(key).is_some_and(|it| it.pending.is_some());
+        let waits = settings.engine == Engine::Mysql && is_pending;
+        match settings.level() == Isolation::Snapshot && has_changed && !waits {
+            true => Err(SqlError::serialization_failure()),
+            false => Ok(()),
+        }
     }
 
     fn insert(
@@ -276,7 +301,12 @@ impl Executor<'_> {
             progress.rows.push(project(relation, output, &values)?);
             progress.rows_affected = 1;
             self.write_row(session, table, &key, Some(values));
-        } else if !ignore_conflict {
+            return Ok(Step::Done(reply(output, progress.rows_affected, &progress.rows)));
+        }
+        if ignore_conflict || self.database.settings.engine == Engine::Mysql {
+            self.check_unchanged(session, table, &key)?;
+        }
+        if !ignore_conflict {
             return Err(SqlError::unique_violation(table));
         } else if needs_lock {
             // ON CONFLICT DO NOTHING leaves the existing row unlocked.

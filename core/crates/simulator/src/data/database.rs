@@ -5,7 +5,7 @@ use std::sync::Arc;
 use locklab_history::wire::{ClientId, Command, Reply};
 use locklab_history::{Access, Machine};
 use locklab_resource::{Answer, Procedure};
-use locklab_servers::database::Engine;
+
 use locklab_servers::database::sql::SqlStatement;
 
 use super::{DataRequest, DataResult};
@@ -69,16 +69,32 @@ impl<B: Backend, S: Sink> World<B, S> {
         Ok(Some((request, result)))
     }
 
-    /// Follows a completed statement of the lock, which may begin or end the transaction of the client's updates.
-    pub(crate) fn follow_statement(&mut self, server: Machine, client: ClientId, command: &Command, reply: &Reply) {
+    /// Follows a statement of the lock, which may begin or end the transaction of the client's updates. It has no
+    /// `reply` while it is blocked.
+    pub(crate) fn follow_statement(
+        &mut self,
+        server: Machine,
+        client: ClientId,
+        command: &Command,
+        reply: Option<&Reply>,
+    ) {
         if self.plan.data.database == Some(server) {
-            // Only MySQL takes snapshots, so no other statement is worth parsing.
-            let is_plain_read = self.plan.data.engine == Engine::Mysql
+            // No statement is worth parsing unless it can take a snapshot.
+            let is_plain_read = self.plan.data.database_config().uses_snapshot(true)
                 && matches!(
                     SqlStatement::parse_shared(&command.to_string()).as_deref(),
                     Ok(SqlStatement::Select { locking: None, .. })
                 );
-            self.data.versions_mut().on_statement(server, client, is_plain_read, reply);
+            self.follow_transaction(server, client, is_plain_read, reply);
+        }
+    }
+
+    fn follow_transaction(&mut self, server: Machine, client: ClientId, is_plain_read: bool, reply: Option<&Reply>) {
+        let uses_snapshot = self.plan.data.database_config().uses_snapshot(is_plain_read);
+        match reply {
+            Some(reply) => self.data.versions_mut().on_statement(server, client, uses_snapshot, reply),
+            None if uses_snapshot => self.data.versions_mut().take_snapshot(server, client),
+            None => {}
         }
     }
 
@@ -161,10 +177,11 @@ impl<B: Backend, S: Sink> World<B, S> {
                 if let Some(part) = request.body.work {
                     self.start_work(host, request, part);
                 }
+                self.follow_transaction(host, request.client, statement.is_plain_read(), None);
                 self.data.blocked.push((request.clone(), procedure));
                 return Ok(DataResult { executed: Executed { response, ..executed }, response: None });
             };
-            self.data.versions_mut().on_statement(host, request.client, statement.is_plain_read(), &reply);
+            self.follow_transaction(host, request.client, statement.is_plain_read(), Some(&reply));
             if !procedure.is_following_up(spec) {
                 executed.response = ServerResponse::Reply(reply.clone());
             }

@@ -18,7 +18,6 @@ use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, NodeId, RequestId};
 use locklab_history::{CellId, Machine};
 use locklab_resource::{Procedure, ResourceRequest, ResourceResponse, Standalone, Versions};
-use locklab_servers::database::Engine;
 
 pub use plan::DataPlan;
 pub(crate) use plan::resource_info;
@@ -77,7 +76,7 @@ impl DataState {
         let hosts = nodes.map(Machine::Node).chain([Machine::Resource]);
         DataState {
             standalone: Arc::new(Standalone::new(&data.cells, data.calls_are_idempotent)),
-            versions: Arc::new(Versions::new(&data.cells, hosts, data.engine == Engine::Mysql)),
+            versions: Arc::new(Versions::new(&data.cells, hosts, data.database_config().uses_snapshot(false))),
             expiries: Vec::new(),
             blocked: Vec::new(),
             slowdowns: Vec::new(),

@@ -11,7 +11,7 @@ use locklab_i18n::tr;
 use locklab_locks::LockSpec;
 use locklab_resource::{CellSpec, KeyUse, ResourceRequest, ResourceStore, redis, sql};
 use locklab_scenario::{FaultKind, ResourceSettings, Scenario, SkippedRun};
-use locklab_servers::database::{DatabaseConfig, Engine};
+use locklab_servers::database::{DatabaseConfig, Engine, Isolation};
 
 use crate::NotApplicable;
 
@@ -24,6 +24,7 @@ pub struct DataPlan {
     pub database: Option<Machine>,
     /// The kind of that database.
     pub engine: Engine,
+    isolation: Option<Isolation>,
     innodb_lock_wait_timeout: Span,
     pub(crate) colocated: Vec<ColocatedCell>,
     /// Whether a statement may take time, because it does work or waits for a row lock.
@@ -66,6 +67,7 @@ impl DataPlan {
             cells,
             database: in_database.map(|_| if shares_database { Machine::Node(NodeId(0)) } else { Machine::Resource }),
             engine: in_database.map(|resource| resource.engine).unwrap_or_default(),
+            isolation: scenario.servers.isolation,
             innodb_lock_wait_timeout: scenario.servers.limits.innodb_lock_wait_timeout,
             may_block: scenario.has_step(ClientStep::Begin)
                 || scenario.has_work_in_database()
@@ -111,8 +113,8 @@ impl DataPlan {
 
     /// Returns the settings that the database has wherever it runs.
     pub(crate) fn database_config(&self) -> DatabaseConfig {
-        let DataPlan { engine, innodb_lock_wait_timeout, .. } = *self;
-        DatabaseConfig { engine, innodb_lock_wait_timeout, ..DatabaseConfig::default() }
+        let DataPlan { engine, isolation, innodb_lock_wait_timeout, .. } = *self;
+        DatabaseConfig { engine, isolation, innodb_lock_wait_timeout, ..DatabaseConfig::default() }
     }
 
     /// Returns whether the connections to [`Machine::Resource`] carry transactions, and so are ordered.
@@ -171,7 +173,9 @@ pub(crate) fn resource_info(scenario: &Scenario, resource: &ResourceSettings, lo
         guard: resource.guard_for(lock),
         initial: resource.initial,
         cells: resource.cells.iter().map(ToString::to_string).collect(),
-        locks_unchanged_rows: resource.engine == Engine::Mysql && scenario.has_step(ClientStep::Begin),
+        locks_unchanged_rows: resource.engine == Engine::Mysql
+            && scenario.has_snapshots()
+            && scenario.has_step(ClientStep::Begin),
         duplicate: resource.duplicate,
         bound: resource.bound_value(),
         unit: resource.unit.clone(),
@@ -222,7 +226,7 @@ fn cell_specs(scenario: &Scenario, lock: &LockSpec, index: usize) -> impl Iterat
         has_unique_index: info.has_unique_index,
         states: info.states.clone(),
         store,
-        has_repeatable_reads: engine == Engine::Mysql,
+        has_repeatable_reads: engine == Engine::Mysql && scenario.has_snapshots(),
         guard,
         tokens,
         fence_reads: fence_reads || !guard.checks_tokens(),

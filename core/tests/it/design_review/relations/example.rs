@@ -12,6 +12,7 @@ pub fn unstated_differences(file: &Scenario, example: &Contrast) -> Vec<String> 
     let says = |words: &str| example.story.english().contains(words);
     let mut checks = vec![
         ("the lock", (&test.lock.kind, test.lock.ttl) == (&file.lock.kind, file.lock.ttl)),
+        ("the isolation level", test.servers.isolation == file.servers.isolation),
         ("the retry delay", test.lock.retry == file.lock.retry || says("retry every")),
         ("the timeout", test.lock.timeout == file.lock.timeout || says("times out after")),
     ];
@@ -45,7 +46,11 @@ fn work(client: &ClientSettings) -> u64 {
 
 fn reactions(client: &ClientSettings) -> impl PartialEq {
     let ClientSettings { on_acquire_failure, on_lock_lost, on_write_rejected, on_resource_timeout, .. } = *client;
-    ([on_acquire_failure, on_lock_lost, on_write_rejected, on_resource_timeout], client.skip_if_done)
+    (
+        [on_acquire_failure, on_lock_lost, on_write_rejected, on_resource_timeout],
+        client.on_acquire_error,
+        client.skip_if_done,
+    )
 }
 
 /// Returns whether a client starts a run again after a crash, although no queue has brought it back.

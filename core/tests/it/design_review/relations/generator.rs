@@ -236,6 +236,9 @@ fn arrival(dice: &mut Dice) -> &'static str {
         "",
         "",
         "on_acquire_failure = 'continue'",
+        "on_acquire_error = 'continue'",
+        "on_acquire_error = 'unlock'",
+        "redeliver_after = '<30000>'\non_acquire_failure = 'requeue'",
         "operation = '$operation'",
         "redeliver_after = '<30000>'",
         "redeliver_after = '<8000>'\ndeliveries = 4",
@@ -252,5 +255,10 @@ fn servers(dice: &mut Dice, lock: &str, store: &str) -> String {
             .pick(&["redis = 'sentinel'\ndown_after = '<5000>'\nlag = '<10>'", "redis = 'replicated'\nlag = '<10>'"]),
         _ => "",
     };
-    format!("{lock_servers}\n{}", if store == "mysql" { "innodb_lock_wait_timeout = '<50000>'" } else { "" })
+    let levels = ["", "", "isolation = 'read-committed'", "isolation = 'repeatable-read'", "isolation = 'snapshot'"];
+    let isolation = if store.contains("sql") { dice.pick(&levels) } else { "" };
+    format!(
+        "{lock_servers}\n{isolation}\n{}",
+        if store == "mysql" { "innodb_lock_wait_timeout = '<50000>'" } else { "" }
+    )
 }

@@ -78,7 +78,8 @@ fn the_generator_writes_every_kind_of_design() {
     let kinds = ["register", "ledger", "stock", "status", "rows", "cache", "job", "work"];
     let locks = ["none", "token-lua", "redisson", "redlock", "etcd", "zookeeper", "kubernetes", "advisory-xact"];
     let others = ["begin", "call", "redeliver_after", "visibility_timeout", "every", "batch", "history", "sentinel"];
-    for word in [kinds, locks, others].concat() {
+    let errors = ["on_acquire_error", "requeue", "read-committed", "repeatable-read", "snapshot"];
+    for word in [&kinds[..], &locks, &others, &errors].concat() {
         assert!(files.iter().filter(|file| file.contains(word)).count() >= 3, "too few designs have {word}");
     }
 }

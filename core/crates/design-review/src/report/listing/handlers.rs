@@ -31,18 +31,23 @@ fn on_lost_lock(client: Client) -> Option<Text> {
     stops.then(|| tr!("on losing the lock: stop the work, return an error"))
 }
 
-/// A deadlock takes a transaction that locks two rows, and a timeout of the wait for a row takes a long one. Without a
-/// retry, each is an error like any other.
+/// A deadlock takes a transaction that locks two rows, a timeout of the wait for a row takes a long one, and a
+/// serialization failure takes snapshot isolation. Without a retry, each is an error like any other.
 fn on_transaction_error(client: Client) -> Option<Text> {
     let worker = client.worker();
     let enclosed = (0..worker.steps.len()).filter(|step| client.is_in_transaction(*step)).map(|it| worker.steps[it]);
     let locking = enclosed.filter(|step| step.is_update() || matches!(step, ClientStep::Read { for_update: true, .. }));
     let rows = BTreeSet::from_iter(locking.map(|step| step.cell(client.settings().cell)));
     let times_out = !rows.is_empty() && client.side.design.can_outlast_row_wait();
-    ((rows.len() > 1 || times_out) && worker.on_write_rejected.is_retry()).then(|| {
+    let can_conflict = client.side.design.scenario.has_serialization_failures() && !rows.is_empty();
+    ((rows.len() > 1 || times_out || can_conflict) && worker.on_write_rejected.is_retry()).then(|| {
         let limit = worker.write_attempts.map_or(Limit::None, |attempts| Limit::Attempts(attempts, vec![Action::Fail]));
         let restart = limit.apply_to(restart(client));
         match times_out {
+            true if can_conflict => {
+                tr!("on a serialization failure, a lock wait timeout (1205) or a deadlock: {restart}", restart)
+            }
+            false if can_conflict => tr!("on a serialization failure or a deadlock: {restart}", restart),
             true => tr!("on a lock wait timeout (1205) or a deadlock: {restart}", restart),
             false => tr!("on a deadlock: {restart}", restart),
         }
@@ -60,7 +65,7 @@ fn on_timeout(client: Client) -> Option<Text> {
         )),
         (Reaction::Continue, false) => Some(tr!("on a timeout: go on")),
         (Reaction::Continue, true) => Some(tr!("on a timeout: go on (in a transaction: return an error)")),
-        (Reaction::Stop | Reaction::Unlock, _) => None,
+        (Reaction::Stop | Reaction::Unlock | Reaction::Requeue, _) => None,
     }
 }
 

@@ -46,6 +46,8 @@ pub(super) enum Condition {
     TestWithoutKey(String),
     /// The lock was not acquired, by a client that waits this long, or without a limit.
     NotLocked(Option<Span>),
+    /// The acquire has ended with an error or a timeout.
+    LockError,
     LockLost,
 }
 
@@ -73,6 +75,7 @@ pub(super) enum Action {
     GiveUp,
     /// Gives up in the first delivery. A later one fails, because an earlier one may have left work undone.
     GiveUpUnlessRedelivered,
+    Requeue,
     /// Ends with an error, after which a queue delivers the operation again.
     Fail,
 }
@@ -143,6 +146,7 @@ impl Condition {
             Condition::NotLocked(None) => tr!("if locking fails"),
             Condition::NotLocked(Some(Span::ZERO)) => tr!("if another client has the lock"),
             Condition::NotLocked(Some(wait)) => tr!("if the lock is still taken after {wait}", wait),
+            Condition::LockError => tr!("if locking ends with an error or a timeout"),
             Condition::LockLost => tr!("if the lock is lost"),
         }
     }
@@ -169,6 +173,7 @@ impl Action {
             Action::Refuse => tr!("refuse the request"),
             Action::GiveUp => tr!("listing" => "give up"),
             Action::GiveUpUnlessRedelivered => tr!("give up (in a redelivery, return an error)"),
+            Action::Requeue => tr!("put the message back"),
             Action::Fail => tr!("return an error"),
         }
     }

@@ -20,6 +20,7 @@ pub(super) fn lines(client: Client, step: usize) -> Vec<Line> {
         (ClientStep::Lock { slot, ttl, .. }, None) => {
             let mut lines =
                 vec![Line::Step { verb: tr!("listing" => "lock"), text: title(client, slot, ttl), store: None }];
+            lines.extend(on_error(client, step, slot).map(|actions| Line::branch(Condition::LockError, actions)));
             if shows_failure(client) {
                 lines.push(Line::branch(Condition::NotLocked(wait(client)), on_failure(client, step, slot)));
             }
@@ -56,6 +57,8 @@ fn lock_in_database(client: Client, step: usize, slot: u8, lock: &DatabaseLock) 
     let undo = Vec::from_iter(begins.then(Action::roll_back));
     let mut lines = Vec::from_iter(begins.then(|| Line::sql("BEGIN", Text::same("BEGIN"))));
     lines.push(labelled(&lock.acquire_verb, &lock.acquire, &title(client, slot, None)));
+    let after_error = on_error(client, step, slot).map(|actions| [undo.clone(), actions].concat());
+    lines.extend(after_error.map(|actions| Line::branch(Condition::LockError, actions)));
     let not_locked = [undo.clone(), on_failure(client, step, slot)].concat();
     // The statement's own result is final if the client makes one attempt, or if the statement has the timeout.
     let last_result = match (lock.failure, wait) {
@@ -104,7 +107,19 @@ fn on_failure(client: Client, step: usize, slot: u8) -> Vec<Action> {
         (Some(Span::ZERO), Some(_)) => Action::GiveUpUnlessRedelivered,
         _ => Action::Fail,
     };
-    match worker.on_acquire_failure {
+    actions_of(worker.on_acquire_failure, client, step, slot, end)
+}
+
+/// Returns `None` if an error is handled like a lock that is taken.
+fn on_error(client: Client, step: usize, slot: u8) -> Option<Vec<Action>> {
+    let worker = client.worker();
+    (worker.on_acquire_error != worker.on_acquire_failure)
+        .then(|| actions_of(worker.on_acquire_error, client, step, slot, Action::Fail))
+}
+
+fn actions_of(reaction: Reaction, client: Client, step: usize, slot: u8, end: Action) -> Vec<Action> {
+    match reaction {
+        Reaction::Requeue => client.stop(step, Action::Requeue),
         Reaction::Continue => vec![Action::GoOn],
         Reaction::Retry | Reaction::Restart => vec![Action::WaitAndRepeat],
         Reaction::Stop => client.stop(step, end),

@@ -165,6 +165,7 @@ impl<'a> Request<'a> {
         let later = self.client.worker().steps[self.step..].iter();
         let mut under_lock = later.skip_while(|step| !matches!(step, ClientStep::Lock { .. }));
         (self.sent.access, self.client.side.dialect) == (Access::Read, Dialect::Mysql)
+            && self.client.side.design.scenario.has_snapshots()
             && self.is_sql_outside_transaction()
             && under_lock.any(|step| step.is_read())
     }

@@ -1,0 +1,81 @@
+//! What a file says about errors: its reactions to a failed acquire, and its isolation level.
+
+use locklab_core::api::{self, RunSpec, ScenarioSource};
+use locklab_core::checker::RunVerdict;
+use locklab_core::compare::FailureMode;
+use locklab_core::design_review::{DesignReport, Verdict};
+use locklab_core::edits::Edit;
+
+use super::one_verdict::{input, review_under, scope, with};
+use super::search::{offered_edits, system};
+
+fn verdict(source: ScenarioSource, settings: &[&str]) -> RunVerdict {
+    api::run(&with(source, settings)).unwrap().verdict().unwrap()
+}
+
+fn advice(review: &DesignReport) -> (Verdict, Vec<&str>) {
+    (review.diagnosis.verdict, review.steps.iter().flat_map(|step| &step.edits).map(String::as_str).collect())
+}
+
+#[test]
+fn only_an_error_lets_a_client_go_on_without_the_lock() {
+    let settings = ["steps=['lock', 'read', '1s', 'write', 'unlock']", "redeliver_after=", "on_acquire_error=continue"];
+    assert_eq!(verdict(input!("try-lock-consumer"), &settings), RunVerdict::NoDamage);
+    let review = review_under(FailureMode::CrashServer, with(input!("try-lock-consumer"), &settings));
+    assert_eq!((advice(&review).0, advice(&review).1[0]), (Verdict::AtRisk, "no-on_acquire_error"));
+}
+
+#[test]
+fn a_consumer_that_puts_its_message_back_loses_it_only_with_its_last_delivery() {
+    let requeue = "on_acquire_failure=requeue";
+    for queue in [&["deliveries=2"][..], &["redeliver_after=", "visibility_timeout=30s"]] {
+        assert_eq!(verdict(input!("try-lock-consumer"), &[queue, &[requeue]].concat()), RunVerdict::NoDamage);
+    }
+    assert_eq!(verdict(input!("try-lock-consumer"), &[requeue, "deliveries=1"]), RunVerdict::WorkNotDone);
+    let without_queue = with(input!("try-lock-consumer"), &[requeue, "redeliver_after="]).load().err().unwrap();
+    assert!(without_queue.to_string().contains("needs a queue"), "{without_queue}");
+    let review = review_under(FailureMode::Evict, RunSpec::new(input!("try-lock-consumer")));
+    assert_eq!(advice(&review), (Verdict::Broken, vec!["requeue"]));
+}
+
+#[test]
+fn only_a_lock_with_an_owner_check_is_released_after_a_timeout() {
+    let review = review_under(FailureMode::Evict, RunSpec::new(input!("timed-out-acquire")));
+    assert_eq!(advice(&review).1[0], "release-after-error");
+    assert_eq!(verdict(input!("timed-out-acquire"), &["on_acquire_error=unlock"]), RunVerdict::NoDamage);
+    let (plain_del, _) = with(input!("timed-out-acquire"), &["lock.kind=set-nx-ex"]).load().unwrap();
+    assert!(!offered_edits(&system(&plain_del.scenario)).iter().any(|edit| matches!(edit, Edit::ReleaseAfterError)));
+}
+
+#[test]
+fn a_review_follows_the_isolation_level_and_names_it() {
+    for (source, settings, expected, level) in [
+        (input!("room-in-mysql"), &[][..], Verdict::Broken, "REPEATABLE READ ("),
+        (input!("room-in-mysql"), &["isolation=read-committed"], Verdict::Safe, "READ COMMITTED"),
+        (input!("read-then-sell"), &[], Verdict::Safe, "REPEATABLE READ ("),
+        (input!("read-then-sell"), &["isolation=snapshot"], Verdict::Broken, "with snapshot isolation"),
+        (input!("read-then-sell"), &["stored_in=postgresql"], Verdict::Safe, "READ COMMITTED"),
+    ] {
+        let review = review_under(FailureMode::Pause, with(source, settings));
+        assert_eq!(review.diagnosis.verdict, expected, "{settings:?}");
+        assert!(scope(&review).contains(level), "{}", scope(&review));
+    }
+}
+
+#[test]
+fn a_serialization_failure_is_retried() {
+    for settings in [&["isolation=snapshot"][..], &["isolation=repeatable-read", "stored_in=postgresql"]] {
+        let review = review_under(FailureMode::Pause, with(input!("read-then-sell"), settings));
+        assert_eq!((advice(&review), review.advised_verdict), ((Verdict::Broken, vec!["retry"]), Verdict::Safe));
+    }
+}
+
+/// PostgreSQL takes the snapshot before the wait for the room, so the count misses the booking that it has waited for.
+#[test]
+fn a_snapshot_is_older_than_the_lock_that_its_first_statement_waited_for() {
+    let steps = "steps=['begin', 'read room for-update', 'read bookings', '50ms', 'insert bookings', 'commit']";
+    let in_postgres = ["resource.room.stored_in=postgresql", "resource.bookings.stored_in=postgresql"];
+    let repeatable =
+        |stores: &[&str]| verdict(input!("room-in-mysql"), &[stores, &[steps, "isolation=repeatable-read"]].concat());
+    assert_eq!((repeatable(&in_postgres), repeatable(&[])), (RunVerdict::DataCorrupted, RunVerdict::NoDamage));
+}
