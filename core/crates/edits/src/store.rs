@@ -76,8 +76,10 @@ impl Design {
             return false;
         }
         let Ok(plan) = Plan::new(&self.scenario, &self.lock) else { return false };
-        let keeps_snapshot =
-            self.scenario.has_snapshots() && plan.clients.iter().any(|client| rereads_in_transaction(&client.worker));
+        // A serialization failure ends the transaction before the guard can reject the write.
+        let keeps_snapshot = self.scenario.has_snapshots()
+            && !self.scenario.has_serialization_failures()
+            && plan.clients.iter().any(|client| rereads_in_transaction(&client.worker));
         self.protections().iter().any(|protection| protection.guard().detects_conflicts()) && keeps_snapshot
     }
 }

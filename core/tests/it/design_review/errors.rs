@@ -79,3 +79,19 @@ fn a_snapshot_is_older_than_the_lock_that_its_first_statement_waited_for() {
         |stores: &[&str]| verdict(input!("room-in-mysql"), &[stores, &[steps, "isolation=repeatable-read"]].concat());
     assert_eq!((repeatable(&in_postgres), repeatable(&[])), (RunVerdict::DataCorrupted, RunVerdict::NoDamage));
 }
+
+#[test]
+fn a_lock_in_the_database_is_taken_before_a_transaction_that_has_a_snapshot() {
+    let settings = [
+        "resource.kind=rows",
+        "resource.initial=",
+        "resource.limit=1",
+        "stored_in=postgresql",
+        "isolation=repeatable-read",
+        "lock.kind=advisory-lock",
+        "steps=['begin', 'lock', 'read', '50ms', 'insert', 'commit', 'unlock']",
+    ];
+    let review = review_under(FailureMode::Pause, with(input!("read-then-sell"), &settings));
+    assert_eq!((advice(&review).0, advice(&review).1[0]), (Verdict::Broken, "begin-inside"));
+    assert!(review.diagnosis.example.unwrap().story.english().contains("snapshot before it waited for the lock"));
+}

@@ -3,7 +3,7 @@
 use locklab_checker::{LockWait, WaitOutcome};
 use locklab_edits::Design;
 use locklab_history::time::{Span, Time};
-use locklab_history::wire::ClientId;
+use locklab_history::wire::{ClientId, SqlCode};
 use locklab_history::{Access, ClientEvent, Effect, Event, EventKind, History, Outcome};
 use locklab_i18n::{Text, tr};
 
@@ -147,6 +147,17 @@ fn refusal(effect: &Effect, run: &History, design: &Design) -> Option<Text> {
             paragraph(
                 [rejection].into_iter().chain(retries.then(|| tr!("{client} starts again from its read.", client))),
             )
+        }
+        (Outcome::Failed { error }, _) if SqlCode::SERIALIZATION_FAILURE.matches(error) => {
+            let abort = tr!(
+                "`{name}` has changed since {client}'s snapshot, so the database aborts its transaction.",
+                client,
+                name
+            );
+            let retries = effects(run).any(|(_, it)| {
+                it.client == effect.client && it.request > effect.request && it.access != Access::Rollback
+            });
+            paragraph([abort].into_iter().chain(retries.then(|| tr!("{client} starts it again.", client))))
         }
         (Outcome::Accepted(_) | Outcome::Uncommitted(_) | Outcome::RolledBack | Outcome::Failed { .. }, _) => {
             return None;

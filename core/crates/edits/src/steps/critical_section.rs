@@ -73,7 +73,10 @@ fn find(misplaced: MisplacedStep, client: &ClientSettings, lock: usize, scenario
             let has_snapshots = scenario.has_snapshots();
             let has_read =
                 steps[begin..lock].iter().any(|step| step.is_read() && is_in_database(client, *step, scenario));
-            let writes_from_old_snapshot = has_snapshots && has_read && writes.next().is_some();
+            // In PostgreSQL, the statement that waits for a lock takes the snapshot too.
+            let may_wait_in_snapshot = has_snapshots && !scenario.uses_mysql();
+            let writes_from_old_snapshot =
+                may_wait_in_snapshot || (has_snapshots && has_read && writes.next().is_some());
             let mut lockers = scenario.clients.iter().filter(|other| other.steps.iter().any(is_lock));
             let can_deadlock =
                 locks_row_first(client, scenario) && lockers.any(|other| !locks_row_first(other, scenario));

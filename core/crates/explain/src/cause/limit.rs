@@ -72,7 +72,15 @@ pub fn outdated_check<'a>(trace: &Trace<'a>, update: Request, rival: Request, ca
             rival,
         ));
     }
-    let snapshot = trace.snapshot_before(check, rival)?;
+    let Some(snapshot) = trace.snapshot_before(check, rival) else {
+        let claim = tr!(
+            "{name}'s transaction took its snapshot before it waited for the lock, so its check of {cell} missed {other}'s update.",
+            name,
+            cell,
+            other
+        );
+        return Some(CauseKind::EarlySnapshot.at(wait_in_snapshot(trace, check, rival)?, claim));
+    };
     let claim = Statement::new(
         tr!(
             "{name}'s transaction took its snapshot with an earlier read. So its check of {cell}, at {checked}, did not see the update that {other} had committed at {changed}.",
@@ -85,4 +93,15 @@ pub fn outdated_check<'a>(trace: &Trace<'a>, update: Request, rival: Request, ca
         tr!("{name} checked {cell} in an old snapshot, which lacked {other}'s update.", name, cell, other),
     );
     Some(CauseKind::EarlySnapshot.at(snapshot.position, claim))
+}
+
+/// Returns when a client asked for its lock, if its transaction had begun by then, and its `check` under that lock
+/// lacks the update for which it waited. Only the statement that waited can have taken so old a snapshot.
+fn wait_in_snapshot(trace: &Trace, check: Request, rival: Request) -> Option<usize> {
+    let hold = trace.hold_of(check.effect)?;
+    let mut own = trace.accepted_before(check.position).filter(|it| it.effect.client == check.effect.client);
+    let begin = own.find(|it| it.effect.access.is_transaction_control())?;
+    let is_older = check.effect.outcome.result()?.version < rival.effect.outcome.result()?.version;
+    let has_waited = begin.position < hold.requested && hold.requested < rival.position;
+    (begin.effect.access == Access::Begin && has_waited && is_older).then_some(hold.requested)
 }
