@@ -68,7 +68,7 @@ fn redisson_with_a_lease_time_has_no_watchdog() {
     ];
     assert_diagnosis(
         &filled_in("spend", &answers),
-        &["even without a fault", "oversold", "longer than its 30 s lease"],
+        &["oversell the stock, even without a fault", "longer than its 30 s lease"],
     );
 }
 
@@ -92,7 +92,7 @@ fn a_nightly_mail_can_go_out_twice() {
 fn a_payment_with_an_idempotency_key_is_charged_once() {
     let state =
         filled_in("pending-item", &[("lock.kind", "redis-py"), ("ttl", "30s"), ("work", "3s"), ("call_key", "sent")]);
-    assert_says(&state, &["Safe: ", "damages the data or makes the third party act twice"]);
+    assert_says(&state, &["Safe if no fault outlasts", "damages the data or makes the third party act twice"]);
 }
 
 #[test]

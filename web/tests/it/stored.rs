@@ -36,7 +36,10 @@ const RELEASES: [Release; 2] = [
         commit: "83f6ae26b",
         links: include_str!("../stored/83f6ae26b/links.jsonl"),
         storage: include_str!("../stored/83f6ae26b/storage.json"),
-        changed_runs: &[],
+        changed_runs: &[(
+            "document with buttons on top of its faults",
+            "the tests that place a button's fault have more moments",
+        )],
     },
 ];
 
