@@ -136,7 +136,6 @@ impl Report {
 
     /// Returns whether all that went wrong is that a fault ended a lease, or left one behind, during work that may be
     /// repeated or skipped, or that hosts on a schedule do. The run shows all their ticks, and so any overlap.
-
     fn has_no_data_to_lose(&self, history: &History) -> bool {
         let is_about_lease = |violation: &Violation| match violation.property {
             Property::MutualExclusion | Property::NoOverrun | Property::NoWastedWork | Property::NoOutdatedRead => true,

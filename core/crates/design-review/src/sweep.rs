@@ -12,7 +12,6 @@ use locklab_simulator::planner::faults;
 
 use super::condition::Condition;
 use super::crowd::Crowd;
-
 use super::expected::Expected;
 use super::finding::ConditionResult;
 use super::test_bed::TestBed;

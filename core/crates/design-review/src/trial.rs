@@ -16,7 +16,6 @@ use locklab_scenario::{Fault, LockSettings, ResourceSettings, Scenario, YEAR};
 use locklab_simulator::{MAX_LONG_RUN_STEPS, Plan, Run, check_run, simulate, simulate_once};
 
 use super::crowd::Crowd;
-
 use super::test_bed::TestBed;
 use super::test_case::{Premise, Rival, TestId};
 use super::workload::{Staging, Workload};

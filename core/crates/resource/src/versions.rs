@@ -139,7 +139,6 @@ impl Versions {
     }
 
     /// Follows a client's transaction. This needs every statement that the data's database completes, even the lock's.
-
     pub fn on_statement(&mut self, server: Machine, client: ClientId, uses_snapshot: bool, reply: &Reply) {
         let is_error = matches!(reply, Reply::Error(_));
         // A failed transaction accepts no further statement, so after a success it is over, or its session is.

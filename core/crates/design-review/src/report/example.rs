@@ -9,7 +9,6 @@ use locklab_edits::wording::join_with_and;
 use locklab_edits::{Design, work_time};
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
-
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{ClientSettings, FaultKind, ResourceSettings, Scenario};
 use locklab_view::Scene;
@@ -46,7 +45,6 @@ impl Contrast {
         let before = run(&current.design, trial)?;
         let repeated = fixed.runnable().filter(|_| !std::ptr::eq(current, fixed)).and_then(|it| it.repeat(trial));
         let after = repeated.and_then(|repeated| run(&fixed.design, &repeated));
-
         let [work_note, after_work_note] =
             [current, fixed].map(|design| trial.rival().and(design.runnable()?.work_limit).map(shortened_work));
         let notes = work_note.into_iter().chain(before.unchecked_tokens_note());

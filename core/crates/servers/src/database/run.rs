@@ -103,7 +103,6 @@ impl Executor<'_> {
             relation.column(column)?;
             check_names(relation, expression)?;
         }
-
         self.matching_rows(session, self.table(table)?, filter, is_plain_read)
     }
 

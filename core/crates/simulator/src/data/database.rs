@@ -5,7 +5,6 @@ use std::sync::Arc;
 use locklab_history::wire::{ClientId, Command, Reply};
 use locklab_history::{Access, Machine};
 use locklab_resource::{Answer, Procedure};
-
 use locklab_servers::database::sql::SqlStatement;
 
 use super::{DataRequest, DataResult};
