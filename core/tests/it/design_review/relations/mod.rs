@@ -2,7 +2,7 @@
 //!
 //! Nobody knows the right verdict on a random design. But a pass must agree with the runs of its file, a failure must
 //! be one of that file, and a verdict must not depend on how the file is written. Each design gets the first two
-//! checks, and a seeded share of the others.
+//! checks, and at most one of the others, which its seed selects.
 
 mod example;
 mod faults;
@@ -87,11 +87,12 @@ fn the_generator_writes_every_kind_of_design() {
 fn check_part(part: usize) {
     let seeds = Vec::from_iter(seeds().into_iter().skip(part).step_by(PARTS));
     let (mut contradictions, mut passes) = (String::new(), 0);
-    for &seed in &seeds {
+    for &(seed, has_share) in &seeds {
         let mut case = Case::new(seed);
         passes += usize::from(case.diagnosis.verdict == Verdict::Safe);
-        let share = case.dice.pick(&COSTLY_RELATIONS);
-        for relation in [Case::a_pass_withstands_any_fault, Case::a_failure_is_one_of_the_file, share] {
+        let share = Some(case.dice.pick(&COSTLY_RELATIONS)).filter(|_| has_share);
+        let basic: [Relation; 2] = [Case::a_pass_withstands_any_fault, Case::a_failure_is_one_of_the_file];
+        for relation in basic.into_iter().chain(share) {
             if let Some(contradiction) = relation(&mut case) {
                 let (summary, file) = (case.diagnosis.summary.english(), case.template.file(Spelling::PLAIN));
                 contradictions += &format!("=== LOCKLAB_SEEDS={seed}: {summary}\n{file}--- {contradiction}\n");
@@ -102,17 +103,19 @@ fn check_part(part: usize) {
     assert!(passes >= seeds.len() / 5, "only {passes} of {} designs pass, so too few are attacked", seeds.len());
 }
 
-/// Returns the seeds of the designs. `LOCKLAB_SEEDS=7` or `LOCKLAB_SEEDS=300..400` selects others.
+/// Returns the seed of each design, and whether it gets a costly relation. `LOCKLAB_SEEDS=7` or
+/// `LOCKLAB_SEEDS=300..400` selects others.
 #[expect(clippy::disallowed_methods, reason = "this repeats a failure of the test")]
-fn seeds() -> Vec<u64> {
+fn seeds() -> Vec<(u64, bool)> {
     let Ok(stated) = std::env::var("LOCKLAB_SEEDS") else {
-        return (0..if is_full_tier() { 300 } else { 48 }).collect();
+        let (designs, shares) = if is_full_tier() { (300, 300) } else { (40, 20) };
+        return (0..designs).map(|seed| (seed, seed < shares)).collect();
     };
     let range = |part: &str| match part.split_once("..") {
         Some((first, end)) => first.parse().unwrap()..end.parse().unwrap(),
         None => part.parse().unwrap()..part.parse::<u64>().unwrap() + 1,
     };
-    stated.split(',').flat_map(range).collect()
+    stated.split(',').flat_map(range).map(|seed| (seed, true)).collect()
 }
 
 /// A smaller search than usual only makes a wrong pass likelier.
