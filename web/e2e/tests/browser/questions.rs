@@ -66,7 +66,10 @@ const QUESTIONS: [(&str, &[Answer]); 15] = [
     ("WAIT", &[(&[WhatIf("failover"), Lock("wait-replicas")], &[CORRUPTED, "replica-2"])]),
     (
         "two or three of Redlock's servers down",
-        &[(&[Example("redlock/minority-down")], &[SAFE]), (&[Example("redlock/majority-down")], &["Lock failed"])],
+        &[
+            (&[Example("redlock/minority-down")], &[SAFE]),
+            (&[Example("redlock/majority-down")], &["could not get the lock"]),
+        ],
     ),
     (
         "a clock jump or a restart under Redlock",
