@@ -15,6 +15,7 @@ mod isolation;
 mod listing;
 mod metamorphic;
 mod mysql;
+mod orm;
 mod program;
 mod review;
 mod services;

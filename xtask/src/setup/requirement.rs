@@ -73,6 +73,11 @@ pub const SERVERS: &[Requirement] = &[
         is_installed: |shell| succeeds(cmd!(shell, "python3 --version")),
     },
     Requirement {
+        name: "SQLAlchemy 1.4+ and psycopg2 (for /usr/bin/python3)",
+        source: Source::Debian(&["python3-sqlalchemy", "python3-psycopg2"]),
+        is_installed: |shell| succeeds(cmd!(shell, "/usr/bin/python3 -c 'import sqlalchemy, psycopg2'")),
+    },
+    Requirement {
         name: "redis-server 7.0+",
         source: Source::Debian(&["redis-server"]),
         is_installed: |shell| succeeds(cmd!(shell, "redis-server --version")),
