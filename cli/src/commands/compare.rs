@@ -81,7 +81,7 @@ fn request(args: &CompareArgs, selection: &Selection) -> Result<CompareRequest, 
     if !args.faults.is_empty() {
         request.faults = failure_modes(&args.faults)?;
     } else if args.all {
-        request.faults = FailureMode::ALL.to_vec();
+        request.faults = FailureMode::of_locks();
     }
     Ok(request)
 }

@@ -68,7 +68,7 @@ pub const STEPS_AND_SETTINGS: [GuardInfo; 4] = [
     GuardInfo {
         name: "call",
         aliases: &["third-party"],
-        subject: Subject::Other(|scenario| has_step(scenario, |step| step == ClientStep::Call)),
+        subject: Subject::Other(|scenario| has_step(scenario, |step| step.is_call())),
         summary: msg!(
             "A client step that calls an external service, which accepts stale calls, and duplicates without an idempotency key."
         ),

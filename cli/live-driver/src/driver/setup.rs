@@ -63,7 +63,7 @@ fn clients_and_clocks(plan: &Plan, clock: Clock) -> Vec<Realism> {
 /// Returns the stores and the third party, if the clients have steps for them.
 fn dependencies(plan: &Plan, simulates_database: bool) -> Vec<Realism> {
     let steps: Vec<ClientStep> = plan.clients.iter().flat_map(|client| client.worker.steps.iter().copied()).collect();
-    let uses_data = steps.iter().any(|step| step.is_request() && *step != ClientStep::Call);
+    let uses_data = steps.iter().any(|step| step.is_request() && !step.is_call());
     let stores = plan.data.cells.iter().filter_map(|cell| match cell.store {
         ResourceStore::Database if plan.data.engine == Engine::Mysql => Some(Simulated(RunPart::MysqlData)),
         _ if !uses_data || !cell.kind.has_data() => None,
@@ -72,7 +72,7 @@ fn dependencies(plan: &Plan, simulates_database: bool) -> Vec<Realism> {
         ResourceStore::Redis => Some(Real(RunPart::RedisData)),
         ResourceStore::Separate => Some(Simulated(RunPart::DataStore)),
     });
-    stores.chain(steps.contains(&ClientStep::Call).then_some(Simulated(RunPart::ThirdParty))).collect()
+    stores.chain(steps.iter().any(|step| step.is_call()).then_some(Simulated(RunPart::ThirdParty))).collect()
 }
 
 /// A fault is real if a signal or the server itself brings it about, and simulated if the driver imitates its effect.
@@ -92,6 +92,7 @@ fn fault(event: &FaultEvent) -> Option<Realism> {
         | FaultEvent::Request { .. }
         | FaultEvent::Reply { .. } => Simulated(RunPart::NetworkFault),
         FaultEvent::ClockJumped { .. } | FaultEvent::ClockDrifted { .. } => Simulated(RunPart::ClockError),
+        FaultEvent::StepFailed { .. } => Simulated(RunPart::StepError),
         FaultEvent::Slowed { .. } => Simulated(RunPart::Slowdown),
         FaultEvent::Evicted { .. } => Simulated(RunPart::Eviction),
         FaultEvent::Resumed { .. }

@@ -99,6 +99,7 @@ fn words_for(fault: &FaultKind) -> &'static [&'static str] {
         FaultKind::Down { .. } => &["went down", "restarted"],
         FaultKind::Failover { .. } | FaultKind::Promote { .. } => &["failover", "failed over", "promoted"],
         FaultKind::Partition { .. } | FaultKind::SilentPartition { .. } => &["cut off"],
+        FaultKind::Error { .. } => &["error"],
         FaultKind::Reset { .. } => &["reset"],
         FaultKind::RefuseWrites { .. } => &["rejected writes"],
         FaultKind::Message { .. } => &["lost", "delayed", "twice"],

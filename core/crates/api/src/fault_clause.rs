@@ -22,6 +22,7 @@ pub fn fault_clause(kind: &FaultKind, header: &Header) -> Text {
         }
         FaultKind::Pause { client, worker_only, duration } => FaultEvent::Paused { client, worker_only, duration },
         FaultKind::Crash { client, .. } => FaultEvent::Crashed { client },
+        FaultKind::Error { client } => FaultEvent::StepFailed { client },
         FaultKind::Down { node, .. } => FaultEvent::Down { node },
         FaultKind::Promote { to } => FaultEvent::Promoted { node: to },
         FaultKind::Partition { from, to, .. } => FaultEvent::Partitioned { from, to, silent: false },

@@ -57,6 +57,8 @@ pub enum WorkerInput {
     },
     /// Suspend (`true`) or resume (`false`) the steps. Lock clients and their watchdogs keep running.
     Suspend(bool),
+    /// Make the announced step raise an error. If there is one, [`WorkerOutput::StepFailed`] follows.
+    FailStep,
     /// The deadline of the last [`WorkerOutput::Wait`] has been reached.
     Timer,
     /// The result of a [`WorkerOutput::Choose`].
@@ -104,6 +106,8 @@ pub enum WorkerOutput {
     },
     /// Tell a queue with a visibility timeout not to deliver the current operation again.
     Acknowledge,
+    /// Confirm a [`WorkerInput::FailStep`].
+    StepFailed,
     /// Record an event in the history.
     Event(ClientEvent),
     /// Choose an index below `count`. The next input must be [`WorkerInput::Chosen`].

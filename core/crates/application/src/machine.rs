@@ -46,6 +46,7 @@ impl<L: LockClient> Worker<L> {
                 self.suspended = suspended;
                 self.on_timer(now);
             }
+            WorkerInput::FailStep => self.fail_step(),
             WorkerInput::Timer => {
                 for slot in &mut self.slots {
                     if slot.until.is_some_and(|until| until <= now.monotonic) {

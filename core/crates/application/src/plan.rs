@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use locklab_history::time::Span;
 use locklab_history::wire::LockId;
-use locklab_history::{ClientStep, Mode, WorkPart};
+use locklab_history::{ClientStep, Ending, Mode, WorkPart};
 use locklab_locks::ConnectionPolicy;
 
 use crate::Requests;
@@ -23,8 +23,11 @@ pub struct WorkerPlan {
     /// The microseconds to add to the first run's start on the monotonic clock to get its due time on the wall clock.
     /// This is [`EPOCH`](locklab_history::time::EPOCH) if the client's clock starts out correct.
     pub schedule_shift: i64,
-    /// The locks that the client uses, with their modes. A step's `slot` is an index into this list.
+    /// The locks that the client uses, with their modes. In the first run, a step's `slot` is an index into this list.
     pub locks: Vec<(LockId, Mode)>,
+    /// The slots that have another key in each run. `locks` ends with their locks for the second run, the third, and
+    /// so on.
+    pub slots_per_run: Vec<u8>,
     /// The acquire timeout, or `None` to wait forever.
     pub wait: Option<Span>,
     /// The delay before a failed step is retried.
@@ -78,23 +81,35 @@ impl WorkerPlan {
         self.redelivery.filter(|redelivery| redelivery.timing == RedeliveryTiming::VisibilityTimeout)
     }
 
-    /// Returns the lowest reentrancy depth to which the steps take a lock, from the step `first` on. An abort
-    /// at that step unlocks down to this depth.
-    pub fn lowest_depth_from(&self, first: usize, slot: usize) -> u32 {
-        let (mut depth, mut lowest) = (0_u32, u32::MAX);
-        for (index, step) in self.steps.iter().enumerate() {
-            depth = match *step {
-                ClientStep::Lock { slot: other, .. } if usize::from(other) == slot => depth + 1,
-                ClientStep::Unlock { slot: other, .. } if usize::from(other) == slot => depth.saturating_sub(1),
-                ClientStep::Commit if self.transaction_holds_lock => 0,
-                _ => depth,
-            };
-            if index >= first {
-                lowest = lowest.min(depth);
+    /// Returns the number of slots that the steps can name.
+    pub fn slots_of_steps(&self) -> u8 {
+        (self.locks.len() - self.slots_per_run.len() * (self.runs as usize - 1)) as u8
+    }
+
+    /// Returns how many times the client holds a lock before the step `end`, if nothing fails.
+    pub fn depth_before(&self, end: usize, slot: u8) -> u32 {
+        self.steps[..end].iter().fold(0, |depth, step| match *step {
+            ClientStep::Commit if self.transaction_holds_lock => 0,
+            _ if step.slot() != Some(slot) => depth,
+            ClientStep::Lock { .. } => depth + 1,
+            _ => depth.saturating_sub(step.unlocks_after(Ending::Normal).into()),
+        })
+    }
+
+    /// Returns how many times the client still holds a lock after it has stopped at the step `first`, and has run those
+    /// of the remaining `unlock` steps that belong to an earlier `lock` and to this `ending`.
+    pub fn depth_after_abort(&self, first: usize, slot: u8, ending: Ending) -> u32 {
+        let (mut depth, mut skipped_locks) = (self.depth_before(first, slot), 0);
+        for step in &self.steps[first..] {
+            match *step {
+                ClientStep::Commit if self.transaction_holds_lock => return 0,
+                _ if step.slot() != Some(slot) => {}
+                ClientStep::Lock { .. } => skipped_locks += 1,
+                ClientStep::Unlock { .. } if skipped_locks > 0 => skipped_locks -= 1,
+                _ => depth = depth.saturating_sub(step.unlocks_after(ending).into()),
             }
         }
-        // The abort may come after the last step.
-        lowest.min(depth)
+        depth
     }
 
     /// Returns the part of the work that the step with this index does, if it does one.

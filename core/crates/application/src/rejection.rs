@@ -29,8 +29,8 @@ impl<L: LockClient> Worker<L> {
         self.attempt.course = Course::Undoing { undone: undone + 1, rejection };
         match action {
             Undo::RollBack { .. } if self.attempt.transaction.is_some() => self.roll_back(now),
-            Undo::Unlock { slot, .. } if self.slots[usize::from(slot)].needs_release() => {
-                self.release(slot.into(), now, None)
+            Undo::Unlock { slot, .. } if self.slots[self.slot_in_run(slot)].needs_release() => {
+                self.release(self.slot_in_run(slot), now, None)
             }
             // The scope has ended by itself, or has never begun because its step failed.
             Undo::RollBack { .. } | Undo::Unlock { .. } => {}
@@ -73,12 +73,13 @@ impl<L: LockClient> Worker<L> {
     fn go_back(&mut self, retry: &Retry, rejection: Rejection, now: LocalTime) {
         for index in retry.resume_at..self.step_index {
             match self.plan.steps[index] {
-                ClientStep::Call if !retry.skipped.contains(&index) => {
+                ClientStep::Call(_) if !retry.skipped.contains(&index) => {
                     self.attempt.completed.retain(|step| *step != index)
                 }
                 // The steps before this one did not have its fencing token the first time either.
-                ClientStep::Lock { slot, .. } if self.slots[usize::from(slot)].hold().is_none() => {
-                    self.slots[usize::from(slot)].token = None;
+                ClientStep::Lock { slot, .. } if self.slots[self.slot_in_run(slot)].hold().is_none() => {
+                    let slot = self.slot_in_run(slot);
+                    self.slots[slot].token = None;
                 }
                 _ => {}
             }

@@ -154,7 +154,7 @@ impl Requests {
             ClientStep::Insert { is_checked: true, .. } => Access::CheckedInsert,
             ClientStep::Insert { is_checked: false, .. } => Access::Insert,
             ClientStep::Claim { .. } => Access::Claim,
-            ClientStep::Call => Access::Call,
+            ClientStep::Call(_) => Access::Call,
             ClientStep::Begin => return Some(self.transaction_control(Access::Begin)),
             ClientStep::Commit => return Some(self.transaction_control(Access::Commit)),
             ClientStep::Lock { .. }

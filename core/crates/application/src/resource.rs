@@ -36,7 +36,7 @@ impl<L: LockClient> Worker<L> {
         if !self.current_step().options().stores_call_result {
             return false;
         }
-        let call = self.plan.steps[..self.step_index].iter().rposition(|step| *step == ClientStep::Call);
+        let call = self.plan.steps[..self.step_index].iter().rposition(|step| step.is_call());
         call.is_none_or(|call| !self.attempt.completed.contains(&call))
     }
 
@@ -117,6 +117,7 @@ impl<L: LockClient> Worker<L> {
                 && matches!(self.current_step(), ClientStep::Read { for_update: true, .. }),
             in_transaction: self.is_in_transaction(request),
             work: if access == Access::Work { self.plan.work_part(self.step_index) } else { None },
+            call_time: if access == Access::Call { self.current_step().duration() } else { Span::ZERO },
         }
     }
 

@@ -16,7 +16,7 @@
 //!
 //! [`Reaction::Restart`] goes back at least to the start of the open transaction. The rest follows from the same rules.
 
-use locklab_history::{Access, ClientStep};
+use locklab_history::{Access, ClientStep, UnlockOn};
 
 use super::{Reaction, WorkerPlan};
 
@@ -115,6 +115,7 @@ impl Past<'_> {
         for (index, step) in plan.steps[..rejected].iter().enumerate() {
             match *step {
                 ClientStep::Lock { slot, .. } => past.open(ScopeKind::Lock { slot }, index),
+                ClientStep::Unlock { on: UnlockOn::Error, .. } => {}
                 ClientStep::Unlock { slot, .. } => past.close(ScopeKind::Lock { slot }, index),
                 ClientStep::Begin => past.open(ScopeKind::Transaction, index),
                 ClientStep::Commit => past.close(ScopeKind::Transaction, index),
@@ -126,7 +127,7 @@ impl Past<'_> {
                 | ClientStep::Atomic { .. }
                 | ClientStep::Insert { .. }
                 | ClientStep::Claim { .. }
-                | ClientStep::Call => {}
+                | ClientStep::Call(_) => {}
             }
         }
         past

@@ -1,9 +1,10 @@
 //! Chooses and starts the next action of a worker that is waiting for nothing.
 
 use locklab_history::time::LocalTime;
-use locklab_history::{ClientEvent, ClientStep};
+use locklab_history::{ClientEvent, ClientStep, Ending, LeaveReason, UnlockOn};
 use locklab_locks::{Input, LockClient};
 
+use super::WorkerOutput;
 use super::attempt::{Abort, Course};
 use super::slot::Standing;
 use super::worker::{State, Worker};
@@ -24,7 +25,8 @@ impl<L: LockClient> Worker<L> {
         };
         // A lock that is held by a transaction may have begun it already.
         let is_begun = step == ClientStep::Begin && self.attempt.transaction.is_some();
-        if is_begun || self.attempt.completed.contains(&self.step_index) {
+        let is_for_errors = matches!(step, ClientStep::Unlock { on: UnlockOn::Error, .. });
+        if is_begun || is_for_errors || self.attempt.completed.contains(&self.step_index) {
             self.next_step();
         } else if self.state == State::Ready {
             self.state = State::Announced;
@@ -38,12 +40,14 @@ impl<L: LockClient> Worker<L> {
     fn execute(&mut self, step: ClientStep, now: LocalTime) {
         match step {
             ClientStep::Lock { slot, ttl, cancel } => {
-                self.call_lock(slot.into(), now, Input::Acquire { wait: self.plan.wait, ttl }, cancel)
+                self.call_lock(self.slot_in_run(slot), now, Input::Acquire { wait: self.plan.wait, ttl }, cancel)
             }
-            ClientStep::Check { slot } => self.call_lock(slot.into(), now, Input::Check, None),
-            ClientStep::Extend { slot, ttl } => self.call_lock(slot.into(), now, Input::Extend { ttl }, None),
-            ClientStep::Unlock { slot, cancel } if self.slots[usize::from(slot)].needs_release() => {
-                self.release(slot.into(), now, cancel)
+            ClientStep::Check { slot } => self.call_lock(self.slot_in_run(slot), now, Input::Check, None),
+            ClientStep::Extend { slot, ttl } => {
+                self.call_lock(self.slot_in_run(slot), now, Input::Extend { ttl }, None)
+            }
+            ClientStep::Unlock { slot, cancel, .. } if self.slots[self.slot_in_run(slot)].needs_release() => {
+                self.release(self.slot_in_run(slot), now, cancel)
             }
             // The lock was lost or already released, so there is nothing to release.
             ClientStep::Unlock { .. } => self.next_step(),
@@ -53,10 +57,30 @@ impl<L: LockClient> Worker<L> {
             | ClientStep::Atomic { .. }
             | ClientStep::Insert { .. }
             | ClientStep::Claim { .. }
-            | ClientStep::Call
+            | ClientStep::Call(_)
             | ClientStep::Begin
             | ClientStep::Commit => self.execute_request_step(now),
         }
+    }
+
+    /// Makes the announced step raise an error in place of its effect.
+    pub(super) fn fail_step(&mut self) {
+        if self.state != State::Announced {
+            return;
+        }
+        self.outputs.push_back(WorkerOutput::StepFailed);
+        // No other `unlock` takes the place of this one. But if it was to be a commit, there is still the rollback.
+        if let ClientStep::Unlock { slot, .. } = self.current_step()
+            && !self.plan.transaction_holds_lock
+        {
+            let slot = self.slot_in_run(slot);
+            match self.slots[slot].depth {
+                0 | 1 => self.leave(slot, LeaveReason::Aborted),
+                _ => self.slots[slot].depth -= 1,
+            }
+            self.next_step();
+        }
+        self.abandon_transaction(Abort::Interrupted);
     }
 
     /// Takes the next action of an abort: a rollback, then its unlocks, from the last slot to the first.
@@ -64,8 +88,9 @@ impl<L: LockClient> Worker<L> {
         if self.attempt.transaction.is_some() {
             return self.roll_back(now);
         }
-        match (0..self.slots.len()).rfind(|slot| self.slots[*slot].needs_release() && !self.keeps_lock(*slot)) {
-            Some(slot) => self.release(slot, now, None),
+        let is_due = |slot: &u8| self.slots[self.slot_in_run(*slot)].needs_release() && !self.keeps_lock(*slot);
+        match (0..self.plan.slots_of_steps()).rfind(is_due) {
+            Some(slot) => self.release(self.slot_in_run(slot), now, None),
             None => self.finish(now),
         }
     }
@@ -77,11 +102,18 @@ impl<L: LockClient> Worker<L> {
     /// | `lock, claim, call, unlock` | one |
     /// | `lock, claim, call` | none |
     /// | `lock, lock, claim, unlock` | one, so the outer `lock` stays |
+    /// | `lock, claim, unlock on=success` | one, but none after an error |
+    /// | `lock, claim, unlock on=error` | none, but one after an error |
     ///
     /// Two unlocks need no step: that of a restart, which is going to lock again, and [`Standing::OwesUnlock`].
-    fn keeps_lock(&self, slot: usize) -> bool {
-        self.attempt.course != Course::Aborting(Abort::Restart)
-            && self.slots[slot].standing != Standing::OwesUnlock
-            && (1..=self.plan.lowest_depth_from(self.step_index, slot)).contains(&self.slots[slot].depth)
+    fn keeps_lock(&self, slot: u8) -> bool {
+        let ending = match self.attempt.course {
+            Course::Aborting(Abort::Restart) => return false,
+            Course::Aborting(Abort::Interrupted) => Ending::Error,
+            _ => Ending::Normal,
+        };
+        let state = &self.slots[self.slot_in_run(slot)];
+        state.standing != Standing::OwesUnlock
+            && (1..=self.plan.depth_after_abort(self.step_index, slot, ending)).contains(&state.depth)
     }
 }

@@ -127,6 +127,15 @@ impl<L: LockClient> Worker<L> {
         self.plan.steps[self.step_index]
     }
 
+    /// Returns the index in `slots` of the lock that a step's `slot` means in the current run.
+    pub(super) fn slot_in_run(&self, slot: u8) -> usize {
+        let per_run = &self.plan.slots_per_run;
+        match (per_run.iter().position(|own| *own == slot), (self.progress.run as usize).checked_sub(2)) {
+            (Some(place), Some(runs)) => usize::from(self.plan.slots_of_steps()) + runs * per_run.len() + place,
+            _ => slot.into(),
+        }
+    }
+
     pub(super) fn emit(&mut self, event: ClientEvent) {
         self.outputs.push_back(WorkerOutput::Event(event));
     }

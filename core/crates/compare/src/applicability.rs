@@ -1,6 +1,6 @@
 //! Decides whether a failure mode can affect a mechanism at all.
 
-use locklab_history::EventKind;
+use locklab_history::{EventKind, Machine};
 use locklab_scenario::Topology;
 
 use super::baseline::Baseline;
@@ -33,6 +33,12 @@ impl Baseline<'_> {
             FailureMode::Failover if is_redis && !self.plan.is_replicated => Some(Inapplicable::NoReplicas),
             FailureMode::CrashDataLoss if is_redis && self.plan.data_kept => Some(Inapplicable::Durable),
             FailureMode::Evict if !is_redis => Some(Inapplicable::NoRedisKeys),
+            FailureMode::StoreOutage if self.users_of(Machine::Resource).is_empty() => {
+                Some(Inapplicable::NoSeparateStore)
+            }
+            FailureMode::ThirdPartyOutage if self.users_of(Machine::ThirdParty).is_empty() => {
+                Some(Inapplicable::NoCall)
+            }
             FailureMode::CrashMajority if self.plan.is_replicated => None,
             FailureMode::CrashMajority if is_single_server => Some(Inapplicable::SingleServer),
             // A comparison shows this column for every lock. In a review, it would only repeat `clock-server`.

@@ -49,6 +49,9 @@ impl Setup<'_> {
     /// With a TTL of 3 s and 1.5 s of work, they are 2 s, 3.5 s and 5 s. The others are [around the lock's
     /// timers](Setup::around_timers).
     pub(super) fn fault_durations(&self) -> Vec<Span> {
+        if self.failure_mode.dependency().is_some() {
+            return self.outage_durations();
+        }
         let after_work = self.past_expiry() - self.work_within_lease();
         let is_delay = matches!(self.failure_mode, FailureMode::DelayRequest | FailureMode::DelayRelease);
         let durations = [after_work, self.past_expiry(), self.past_next_holder()];
@@ -124,7 +127,7 @@ impl Setup<'_> {
     pub fn describe_sizes(&self) -> Option<Text> {
         use FailureMode::{
             ClockClient, ClockMajority, ClockServer, CrashMajority, CrashServer, DelayRelease, DelayRequest, Failover,
-            Partition, PartitionSilent, Pause, PauseAfterCheck,
+            Partition, PartitionSilent, Pause, PauseAfterCheck, StoreOutage, ThirdPartyOutage,
         };
         Some(match self.failure_mode {
             DelayRequest | DelayRelease | Pause | PauseAfterCheck | Partition | PartitionSilent => {
@@ -133,7 +136,9 @@ impl Setup<'_> {
             Failover | CrashServer if self.uses_consensus() => {
                 tr!("a leader election of {time} that keeps the data", time = self.election())
             }
-            CrashServer | CrashMajority => tr!("durations of {spans}", spans = self.outage_durations()),
+            CrashServer | CrashMajority | StoreOutage | ThirdPartyOutage => {
+                tr!("durations of {spans}", spans = self.outage_durations())
+            }
             ClockServer | ClockMajority | ClockClient => tr!("{jump} forward and backward", jump = self.clock_jump()),
             _ => return None,
         })

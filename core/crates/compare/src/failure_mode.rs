@@ -4,6 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use locklab_checker::UnknownName;
+use locklab_history::Machine;
 use locklab_i18n::{Language, Text};
 use locklab_scenario::FaultType;
 use locklab_simulator::FaultClass;
@@ -17,6 +18,8 @@ pub enum FailureMode {
     CrashHolding,
     /// The client crashes while acquiring or releasing the lock.
     CrashMidCall,
+    /// A step other than `lock` and `unlock` raises an error.
+    Error,
     /// The work takes longer than the lease.
     LongWork,
     /// The client's process is paused.
@@ -51,6 +54,10 @@ pub enum FailureMode {
     CrashServer,
     /// A majority of the servers are down.
     CrashMajority,
+    /// No client can reach a data store that is separate from the lock's servers.
+    StoreOutage,
+    /// No client can reach the third party.
+    ThirdPartyOutage,
     /// A server evicts a key.
     Evict,
     /// An operator deletes a key.
@@ -65,9 +72,10 @@ pub enum FailureMode {
 
 impl FailureMode {
     /// All failure modes, in display order. Long work is combined with the faults that can stop a lease's renewal.
-    pub const ALL: [FailureMode; 30] = [
+    pub const ALL: [FailureMode; 33] = [
         FailureMode::CrashHolding,
         FailureMode::CrashMidCall,
+        FailureMode::Error,
         FailureMode::LongWork,
         FailureMode::Pause,
         FailureMode::PauseAfterCheck,
@@ -85,6 +93,8 @@ impl FailureMode {
         FailureMode::ClockClient,
         FailureMode::CrashServer,
         FailureMode::CrashMajority,
+        FailureMode::StoreOutage,
+        FailureMode::ThirdPartyOutage,
         FailureMode::Evict,
         FailureMode::CommandDelete,
         FailureMode::Reentry,
@@ -144,6 +154,20 @@ impl FailureMode {
         FailureMode::ALL.into_iter().find(|mode| is_same(&mode.heading(), &FaultType::normalize(name)))
     }
 
+    /// Returns the failure modes of `compare --all`. The outage of a dependency is the same for every lock.
+    pub fn of_locks() -> Vec<FailureMode> {
+        FailureMode::ALL.into_iter().filter(|mode| mode.dependency().is_none()).collect()
+    }
+
+    /// Returns the dependency of which this is an outage.
+    pub fn dependency(self) -> Option<Machine> {
+        match self {
+            FailureMode::StoreOutage => Some(Machine::Resource),
+            FailureMode::ThirdPartyOutage => Some(Machine::ThirdParty),
+            _ => None,
+        }
+    }
+
     /// Returns whether the work takes longer than the lease.
     pub fn has_long_work(self) -> bool {
         matches!(self, FailureMode::LongWork | FailureMode::LongWorkAnd(_))
@@ -168,6 +192,9 @@ impl FailureMode {
             FailureMode::LongWorkAnd(fault) => return fault.case(),
             FailureMode::CrashHolding => (FaultType::Crash, "holding"),
             FailureMode::CrashMidCall => (FaultType::Crash, "mid-call"),
+            FailureMode::Error => FaultClass::Error.case(),
+            FailureMode::StoreOutage => (FaultType::Partition, "store"),
+            FailureMode::ThirdPartyOutage => (FaultType::Partition, "third-party"),
             FailureMode::CrashServer => FaultClass::CrashServer.case(),
             FailureMode::CrashMajority => (FaultType::Crash, "majority"),
             FailureMode::CrashDataLoss => FaultClass::CrashDataLoss.case(),

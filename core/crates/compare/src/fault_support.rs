@@ -74,9 +74,13 @@ fn class_of(mode: FailureMode) -> Option<FaultClass> {
         FailureMode::CrashServer => FaultClass::CrashServer,
         FailureMode::CrashDataLoss => FaultClass::CrashDataLoss,
         FailureMode::ClockServer | FailureMode::ClockClient => FaultClass::ClockStep,
+        FailureMode::Error => FaultClass::Error,
         FailureMode::Evict => FaultClass::Evict,
-        // One fault of a search hits one server.
-        FailureMode::ClockMajority | FailureMode::CrashMajority => return None,
+        // One fault of a search hits one server, or one link.
+        FailureMode::ClockMajority
+        | FailureMode::CrashMajority
+        | FailureMode::StoreOutage
+        | FailureMode::ThirdPartyOutage => return None,
         // A search has no operator, and keeps the scenario's workload.
         FailureMode::CommandDelete | FailureMode::LongWork | FailureMode::LongWorkAnd(_) | FailureMode::Reentry => {
             return None;

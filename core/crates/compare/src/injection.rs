@@ -7,10 +7,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use locklab_history::time::{Span, Time};
-use locklab_history::wire::{Command, NodeId, hash_slot};
+use locklab_history::wire::{ClientId, Command, NodeId, hash_slot};
 use locklab_history::{EventKind, Machine};
-use locklab_scenario::{Fault, FaultKind, MessageDirection, ResourceStore};
-use locklab_simulator::planner::{Activity, ClientPhase, InjectionPoint, faults, injection_points};
+use locklab_scenario::{Fault, FaultKind, FaultTime, MessageDirection, ResourceStore};
+use locklab_simulator::planner::{Activity, ClientPhase, InjectionPoint, error_times, faults, injection_points};
 
 use super::baseline::Baseline;
 use super::outcome::{FAULTY_CLIENT, HEALTHY_CLIENT};
@@ -49,7 +49,16 @@ impl Baseline<'_> {
     /// Returns the faults of each run: every fault set, at every relevant point where it can be injected.
     pub fn at_each_point(&self, fault_sets: &[FaultSet]) -> Vec<Vec<Fault>> {
         let failure_mode = self.setup.failure_mode;
+        // An error has points of its own, because it waits for a step.
+        let has_error = |set: &&FaultSet| set.iter().any(|kind| matches!(kind, FaultKind::Error { .. }));
+        let (with_error, fault_sets): (Vec<_>, Vec<_>) = fault_sets.iter().partition(has_error);
+        let place = |set: &FaultSet, at: &FaultTime| {
+            Vec::from_iter(set.iter().map(|kind| Fault { kind: kind.clone(), at: at.clone() }))
+        };
         let mut runs = Vec::new();
+        for set in with_error {
+            runs.extend(error_times(&self.history, FAULTY_CLIENT).iter().map(|at| place(set, at)));
+        }
         let points = injection_points(&self.history, FAULTY_CLIENT);
         for point in &points {
             if !is_relevant_point(failure_mode, point) || self.is_renewal_in_long_work(point) {
@@ -58,8 +67,7 @@ impl Baseline<'_> {
             // A message fault needs a message in flight at this point. But a set is used if any of its faults can be
             // injected here, and its message faults then hit the client's next message.
             let admitted = fault_sets.iter().filter(|set| set.iter().any(|kind| point.admits(kind)));
-            let place = |kind: &FaultKind| Fault { kind: kind.clone(), at: point.at.clone() };
-            runs.extend(admitted.map(|set| set.iter().map(place).collect()));
+            runs.extend(admitted.map(|set| place(set, &point.at)));
         }
         runs
     }
@@ -86,6 +94,9 @@ impl Baseline<'_> {
                 [None, Some(self.setup.client_restart())].map(|restart| faults::crash(FAULTY_CLIENT, restart)),
             ),
             FailureMode::Pause | FailureMode::PauseAfterCheck => separately(durations.map(pause_process)),
+            FailureMode::Error => separately([FaultKind::Error { client: FAULTY_CLIENT }]),
+            FailureMode::StoreOutage => self.outages_of(Machine::Resource, durations),
+            FailureMode::ThirdPartyOutage => self.outages_of(Machine::ThirdParty, durations),
             FailureMode::PauseWork => separately([hang_task]),
             FailureMode::DelayRequest | FailureMode::DelayRelease => {
                 separately(delays.map(|by| faults::delay(FAULTY_CLIENT, MessageDirection::Request, by)))
@@ -133,6 +144,22 @@ impl Baseline<'_> {
                 keys.map(|key| deletion(nodes, &key)).collect()
             }
         }
+    }
+
+    /// Cuts all of its users off from a dependency.
+    fn outages_of(&self, to: Machine, durations: impl Iterator<Item = Option<Span>>) -> Vec<FaultSet> {
+        let users = self.users_of(to);
+        let cut = |client: &ClientId, duration| FaultKind::Partition { from: Machine::Client(*client), to, duration };
+        durations.map(|duration| users.iter().map(|client| cut(client, duration)).collect()).collect()
+    }
+
+    /// Returns one client of each process that sends requests to a dependency.
+    pub(super) fn users_of(&self, dependency: Machine) -> Vec<ClientId> {
+        let sends = |process: &ClientId| {
+            let mut threads = self.plan.clients[usize::from(process.0)].threads.iter();
+            threads.any(|thread| self.plan.sends_to(*thread, dependency))
+        };
+        self.plan.processes().filter(sends).collect()
     }
 
     /// Fails over to each replica.

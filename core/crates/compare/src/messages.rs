@@ -30,6 +30,9 @@ impl FailureMode {
         match self {
             FailureMode::CrashHolding => tr!("client crashes holding the lock"),
             FailureMode::CrashMidCall => tr!("client crashes between commands"),
+            FailureMode::Error => tr!("a step raises an error"),
+            FailureMode::StoreOutage => tr!("data store is unreachable"),
+            FailureMode::ThirdPartyOutage => tr!("third party is unreachable"),
             FailureMode::LongWork => tr!("work outlasts the lease"),
             FailureMode::Pause => tr!("client pauses (GC)"),
             FailureMode::PauseAfterCheck => tr!("pause between check and write"),
@@ -64,6 +67,9 @@ impl FailureMode {
             FailureMode::CrashMidCall => {
                 tr!("A client crashes between any two commands of an acquisition or a release.")
             }
+            FailureMode::Error => tr!("Any step but `lock` and `unlock` raises an error, and has no effect."),
+            FailureMode::StoreOutage => tr!("For a while, no client can reach the data store."),
+            FailureMode::ThirdPartyOutage => tr!("For a while, no client can reach the third party."),
             FailureMode::LongWork => {
                 tr!("The work takes longer than the lease. No fault is injected.")
             }
@@ -217,6 +223,8 @@ impl Inapplicable {
             Inapplicable::SameAsOneClock => tr!("one server's clock decides (see clock-server)"),
             Inapplicable::NoDuplicates => tr!("TCP delivers a request once; to test more, set `network.duplication`"),
             Inapplicable::NoHang => tr!("no task in the file hangs for good"),
+            Inapplicable::NoSeparateStore => tr!("no data is stored apart from the lock's servers"),
+            Inapplicable::NoCall => tr!("no step calls a third party"),
             Inapplicable::NoSuchServer => tr!("the faults are on servers that this system does not have"),
         }
     }

@@ -138,7 +138,7 @@ fn longest_wait(history: &History, crowd: &Scenario) -> Span {
 }
 
 fn work(client: &ClientSettings) -> Span {
-    Span(client.steps.iter().map(|step| if let ClientStep::Work(span) = step { span.0 } else { 0 }).sum())
+    Span(client.steps.iter().map(|step| step.duration().0).sum())
 }
 
 fn run(scenario: &Scenario, lock: &LockSpec) -> Option<History> {

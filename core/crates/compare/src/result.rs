@@ -108,6 +108,10 @@ pub enum Inapplicable {
     NoDuplicates,
     /// The scenario does not say that a task can hang for good.
     NoHang,
+    /// All data is on the lock's servers, or there is none.
+    NoSeparateStore,
+    /// No client calls the third party.
+    NoCall,
     /// The scenario's faults are on servers that this system does not have.
     NoSuchServer,
 }

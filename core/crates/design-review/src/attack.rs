@@ -16,9 +16,10 @@ use super::workload::Staging;
 
 /// Each kind of fault that a search injects, with the failure modes that it includes. A counterexample is listed under
 /// the first. A search has no operator, and no fault on several servers at once.
-const CLASSES: [(FaultClass, &[FailureMode]); 15] = [
+const CLASSES: [(FaultClass, &[FailureMode]); 16] = [
     // The restart may never come, so this includes a plain crash.
     (FaultClass::CrashRestart, &[FailureMode::CrashHolding, FailureMode::CrashMidCall]),
+    (FaultClass::Error, &[FailureMode::Error]),
     (FaultClass::DropReply, &[FailureMode::DropReply]),
     (FaultClass::DropRequest, &[FailureMode::DropReply]),
     (FaultClass::Pause, &[FailureMode::Pause]),

@@ -9,15 +9,18 @@ use crate::schedule::has_schedule;
 
 /// The failure modes of a review, most instructive first. Those that change a client's steps or work time, such as
 /// `Reentry`, are left out, because a review takes both from the user's scenario.
-const FAILURE_MODES: [FailureMode; 20] = [
+const FAILURE_MODES: [FailureMode; 23] = [
     FailureMode::Pause,
     FailureMode::CrashHolding,
     FailureMode::CrashMidCall,
+    FailureMode::Error,
     FailureMode::PauseWork,
     FailureMode::Failover,
     FailureMode::CrashServer,
     FailureMode::CrashMajority,
     FailureMode::CrashDataLoss,
+    FailureMode::StoreOutage,
+    FailureMode::ThirdPartyOutage,
     FailureMode::Partition,
     FailureMode::PartitionSilent,
     FailureMode::Reset,
@@ -54,7 +57,7 @@ pub(super) enum Group {
     /// The faults in the file.
     Own,
     LateStart,
-    /// The crash of a client, and a lost message.
+    /// The crash of a client, an error, and a lost message.
     Everyday,
     Rare,
 }
@@ -64,9 +67,11 @@ pub(super) enum Group {
 pub(super) enum Family {
     Pause,
     Crash,
+    Error,
     Hang,
     Failover,
     Server,
+    Dependency,
     Network,
     Clock,
     Key,
@@ -80,7 +85,10 @@ impl Condition {
             conditions.extend([Condition::AsWritten, Condition::WorstMoment]);
         }
         conditions.extend(has_schedule(design).then_some(Condition::LateStart));
-        conditions.extend(FAILURE_MODES.map(Condition::Mode));
+        let mut modes = FAILURE_MODES;
+        // What an error does is then up to the code, unlike what a crash does, so a report should show that run.
+        modes.sort_by_key(|mode| *mode != FailureMode::Error || !design.keeps_lock_after_error());
+        conditions.extend(modes.map(Condition::Mode));
         conditions
     }
 
@@ -106,7 +114,8 @@ impl Condition {
             Condition::NoFault => Group::NoFault,
             Condition::AsWritten | Condition::WorstMoment => Group::Own,
             Condition::LateStart => Group::LateStart,
-            _ if self.is_crash() || self == Condition::Mode(FailureMode::DropReply) => Group::Everyday,
+            Condition::Mode(FailureMode::Error | FailureMode::DropReply) => Group::Everyday,
+            _ if self.is_crash() => Group::Everyday,
             Condition::Mode(_) => Group::Rare,
         }
     }
@@ -159,6 +168,8 @@ impl Family {
         match mode {
             FailureMode::Pause | FailureMode::PauseAfterCheck => Family::Pause,
             FailureMode::CrashHolding | FailureMode::CrashMidCall => Family::Crash,
+            FailureMode::Error => Family::Error,
+            FailureMode::StoreOutage | FailureMode::ThirdPartyOutage => Family::Dependency,
             FailureMode::PauseWork => Family::Hang,
             FailureMode::Failover => Family::Failover,
             FailureMode::CrashServer | FailureMode::CrashMajority | FailureMode::CrashDataLoss => Family::Server,

@@ -3,7 +3,6 @@
 use locklab_api::{AdaptedScenario, Checkpoint, Error, Interim, Job, RunSpec, StopReason, TaskProgress};
 use locklab_compare::FailureMode;
 use locklab_edits::Design;
-use locklab_history::ClientStep;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{Adaptation, ExecutionMode, IgnoredSetting};
 use serde::{Deserialize, Serialize};
@@ -153,7 +152,7 @@ pub fn review_design(request: &DesignRequest) -> Result<DesignReport, Error> {
 }
 
 fn missing_update_hint(design: &Design) -> Text {
-    if design.scenario.has_step(ClientStep::Call) {
+    if design.scenario.has_call() {
         tr!("if the clients must make one `call` between them, set `kind = \"job\"` in [resource]")
     } else {
         tr!("add `read` and `write` to a client's steps; for work without data, see `locklab init run-alone`")

@@ -72,11 +72,14 @@ impl TestBed {
 
         // Cut work down to `LONG_WORK`, a few leases, because more only repeats the same renewals. But if the lease ran
         // out despite a watchdog, keep the full length, because shorter work could hide that. It could
-        // also hide that a rival's wait for a row times out.
+        // also hide that a rival's wait for a row times out, or a call.
         let has_watchdog = alone.iter().any(|history| history.header.has_watchdog);
         let watchdog_gives_up = has_watchdog && margins.is_some_and(|it| it.ran_out);
         let row_wait = design.scenario.row_wait_limit(&design.lock).filter(|limit| *limit <= work);
-        let limit = if watchdog_gives_up { work } else { LONG_WORK.of(fault_unit) + row_wait.unwrap_or_default() };
+        let call = design.longest_call();
+        let call_wait = design.scenario.lock.data_timeout(call).filter(|limit| *limit <= call);
+        let wait = row_wait.max(call_wait).unwrap_or_default();
+        let limit = if watchdog_gives_up { work } else { LONG_WORK.of(fault_unit) + wait };
         let shortened: Vec<Role> = roles.iter().map(|role| role.with_work(|span| span.min(limit))).collect();
         let is_shortened = roles.iter().zip(&shortened).any(|(role, short)| role.client != short.client);
         let window = DeliveryWindow::of(&design, longest_hold);

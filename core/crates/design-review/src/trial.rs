@@ -201,6 +201,8 @@ impl TestBed {
         scenario.clients.truncate(requests);
         scenario.clients.iter_mut().zip(&old.clients).for_each(|(client, old)| client.starts = old.starts);
         scenario.faults.clone_from(&old.faults);
+        // The further hosts get their part in an outage when they are added again.
+        scenario.faults.retain(|it| it.clients().all(|id| !(requests..old.clients.len()).contains(&id.0.into())));
         if scenario.clients.len() != requests || !self.can_have_faults(old, &scenario) {
             return None;
         }

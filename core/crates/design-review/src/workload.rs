@@ -213,7 +213,8 @@ impl Workload {
     }
 
     pub fn assumed_timeout(&self) -> Span {
-        ASSUMED_TIMEOUT.of(self.timing.ttl).max(LEAST_ASSUMED_TIMEOUT).min(MAX_TIMEOUT)
+        let call = self.scenario.clients.iter().map(ClientSettings::longest_call).max().unwrap_or_default();
+        (ASSUMED_TIMEOUT.of(self.timing.ttl).max(LEAST_ASSUMED_TIMEOUT) + call).min(MAX_TIMEOUT)
     }
 
     /// Returns the time that the servers need to replace a failed master by themselves, or zero if they do not.
@@ -421,10 +422,7 @@ impl Workload {
     fn earlier_request(&self, start: Time) -> Option<ClientSettings> {
         let (third, longest) = (self.third.clone()?, self.waiter_renewal? - self.soon().stagger);
         let share = Fraction::new(longest.as_millis(), work_time(&third).max(longest).as_millis().max(1));
-        let faster = |step: &ClientStep| match *step {
-            ClientStep::Work(span) => ClientStep::Work(share.of(span)),
-            other => other,
-        };
+        let faster = |step: &ClientStep| step.retimed(|span| share.of(span));
         let starts = Time::START + (start.since(Time::START) - HEAD_START);
         Some(ClientSettings { starts, steps: third.steps.iter().map(faster).collect(), ..third })
     }

@@ -1,7 +1,6 @@
 //! Applies edits to a design.
 
 use locklab_application::Reaction;
-use locklab_history::ClientStep;
 use locklab_history::time::Span;
 use locklab_scenario::{ClientSettings, Scenario};
 
@@ -48,6 +47,8 @@ impl Design {
             }),
             Edit::Reentrant => self.scenario.clients.iter_mut().for_each(steps::skip_nested_locks),
             Edit::Unlock => self.add_unlocks(old),
+            Edit::UnlockOnError if self.keeps_key() => self.edit_writers(&steps::add_unlocks_on_error),
+            Edit::UnlockOnError => {}
             Edit::Exclusive => self.edit_writers(&|client| steps::lock_exclusively(client, old)),
             Edit::MoveInside(step) => self.move_inside(*step, old),
             Edit::SameLock => self.share_lock(old),
@@ -83,7 +84,7 @@ impl Design {
             Edit::ForUpdate => self.edit_writers(&|client| steps::read_for_update(client, old)),
             Edit::Transaction => self.add_transaction(old),
             Edit::WriteKey => self.add_write_keys(),
-            Edit::CallKey => self.scenario.third_party.idempotency_key |= old.has_step(ClientStep::Call),
+            Edit::CallKey => self.scenario.third_party.idempotency_key |= old.has_call(),
             Edit::KeyFromData(name) if old.third_party.idempotency_key => self.name_operations_after(name.clone()),
             Edit::KeyFromData(_) => {}
             Edit::Redelivery => self.add_redelivery(old),
@@ -129,6 +130,7 @@ impl Edit {
                 | Edit::Requeue
                 | Edit::Reentrant
                 | Edit::Unlock
+                | Edit::UnlockOnError
                 | Edit::Exclusive
                 | Edit::MoveInside(_)
                 | Edit::SameLock

@@ -153,6 +153,11 @@ impl Design {
         self.any_kind(ResourceKind::has_shared_runs)
     }
 
+    /// Returns the time that the slowest call takes.
+    pub fn longest_call(&self) -> Span {
+        self.writers().map(ClientSettings::longest_call).max().unwrap_or_default()
+    }
+
     /// Returns whether an updated resource is of a kind with this property.
     pub fn any_kind(&self, property: fn(ResourceKind) -> bool) -> bool {
         self.updated_resources().iter().any(|resource| property(resource.kind))
@@ -165,7 +170,7 @@ impl Design {
         self.scenario.clients.iter().filter(move |client| match effect_steps(client)[..] {
             _ if client.does_work(&self.scenario.resources) => true,
             [] => false,
-            [ClientStep::Call] => {
+            [ClientStep::Call(_)] => {
                 let mut inputs = self.scenario.inputs(&client.steps, client.cell).into_iter();
                 is_job
                     || can_repeat(client)
@@ -256,10 +261,7 @@ pub(super) fn active_steps(client: &ClientSettings) -> &[ClientStep] {
     &client.steps[first..end]
 }
 
-/// Returns the time that a client works in one run.
+/// Returns the time that a client works, or waits for its calls, in one run.
 pub fn work_time(client: &ClientSettings) -> Span {
-    active_steps(client).iter().fold(Span::ZERO, |total, step| match step {
-        ClientStep::Work(span) => total + *span,
-        _ => total,
-    })
+    active_steps(client).iter().fold(Span::ZERO, |total, step| total + step.duration())
 }

@@ -67,8 +67,19 @@ pub enum Edit {
     /// ```text
     /// before: lock, read, write
     /// after:  lock, read, write, unlock
+    ///
+    /// before: lock, read, write, unlock on=success
+    /// after:  lock, read, write, unlock
     /// ```
     Unlock,
+
+    /// A client that keeps its lock as a marker releases it after an error, so that the request can be tried again.
+    /// ```text
+    /// given:  resource.kind=job ; wait=0s
+    /// before: lock, call
+    /// after:  lock, call, unlock on=error
+    /// ```
+    UnlockOnError,
 
     /// Writers take the lock in exclusive mode.
     /// ```text
@@ -392,7 +403,9 @@ impl Edit {
     /// Returns the kind by which a scenario rules the edit out.
     pub fn kind(&self) -> EditKind {
         match self {
-            Edit::MoveInside(_) | Edit::SameLock | Edit::Unlock | Edit::Exclusive => EditKind::MoveInside,
+            Edit::MoveInside(_) | Edit::SameLock | Edit::Unlock | Edit::UnlockOnError | Edit::Exclusive => {
+                EditKind::MoveInside
+            }
             Edit::LockOrder | Edit::RowOrder => EditKind::LockOrder,
             Edit::StopIfLost => EditKind::StopIfLost,
             Edit::Wait(_) | Edit::ShortSleep(_) => EditKind::Wait,
@@ -457,6 +470,7 @@ impl Edit {
             Edit::StopIfRejected => "stop-if-rejected".to_owned(),
             Edit::RetryInNewTransaction => "restart".to_owned(),
             Edit::Unlock => "unlock".to_owned(),
+            Edit::UnlockOnError => "unlock-on-error".to_owned(),
             Edit::Exclusive => "exclusive".to_owned(),
             Edit::LockInTransaction => "lock-in-transaction".to_owned(),
             Edit::SameLock => "same-lock".to_owned(),

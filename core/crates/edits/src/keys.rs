@@ -109,7 +109,7 @@ fn protects(key: &KeyTemplate, client: &ClientSettings, scenario: &Scenario) -> 
     let written = writes.filter_map(|index| client.steps[index].cell(client.cell));
     let job = scenario.job_of(client);
     // A store's own check comes too late for a call that precedes it.
-    let after_call = client.steps.iter().skip_while(|step| **step != ClientStep::Call).filter(|step| step.is_update());
+    let after_call = client.steps.iter().skip_while(|step| !step.is_call()).filter(|step| step.is_update());
     let written = written.chain(after_call.filter_map(|step| step.cell(client.cell)));
     let mut relying = written.chain(client.does_work(&scenario.resources).then_some(client.cell)).chain(job);
     relying.all(|cell| match scenario.with_parents(cell) {

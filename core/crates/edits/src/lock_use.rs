@@ -1,12 +1,22 @@
 //! The edits that change when the clients hold their lock.
 
-use locklab_history::ClientStep;
 use locklab_history::time::Span;
+use locklab_history::{ClientStep, Ending};
 use locklab_scenario::{ClientSettings, Scenario};
 
 use super::{Design, MisplacedStep, keys, steps};
 
 impl Design {
+    /// Returns whether a client keeps its lock after an error, other than as the minimum hold of a schedule.
+    pub fn keeps_lock_after_error(&self) -> bool {
+        let keeps = |client: &ClientSettings| {
+            client.steps.iter().any(steps::is_lock)
+                && !client.steps.iter().any(|step| step.unlocks_after(Ending::Error))
+                && (client.every == Span::ZERO || client.steps.iter().any(steps::is_unlock))
+        };
+        !self.lock.is_no_op() && !self.lock.is_transaction_scoped() && self.writers().any(keeps)
+    }
+
     pub(super) fn move_inside(&mut self, step: MisplacedStep, old: &Scenario) {
         // If the unlock is itself a commit, only an update after it needs the later one.
         let unlock_commits = step == MisplacedStep::Commit && self.lock.is_transaction_scoped();
@@ -26,6 +36,7 @@ impl Design {
         let (has_fixed_lease, ttl) = (self.has_fixed_lease(), self.ttl());
         let old = &*old.with_expanded_keys();
         for (client, expanded) in self.scenario.clients.iter_mut().zip(&old.clients) {
+            steps::move_unlocks_to_finally(client);
             // A client that gives up on a busy key may mean it to last: as a minimum hold, or to turn away a repeat.
             let expires = has_fixed_lease || client.steps.iter().any(|step| step.ttl().is_some());
             let blocks_next_run = Span::ZERO < client.every && client.every <= ttl;

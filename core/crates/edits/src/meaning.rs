@@ -32,14 +32,14 @@ impl Design {
 /// A rollback does not undo the call, and a slow third party would hold rows and a connection.
 fn is_call_in_transaction(design: &Design, client: &ClientSettings, index: usize) -> bool {
     let is_under_lock = design.lock.is_transaction_scoped() && !held_before(client, index).is_empty();
-    client.steps[index] == ClientStep::Call && (is_under_lock || transaction_around(&client.steps, index).is_some())
+    client.steps[index].is_call() && (is_under_lock || transaction_around(&client.steps, index).is_some())
 }
 
 /// A declined card would leave its invoice paid.
 fn is_status_before_call(design: &Design, client: &ClientSettings, index: usize) -> bool {
     client.steps[index].is_update()
         && resource(design, client, index).is_some_and(|it| it.kind.update_rule() == UpdateRule::SetState)
-        && client.steps[index..].contains(&ClientStep::Call)
+        && client.steps[index..].iter().any(|step| step.is_call())
 }
 
 /// Returns whether the step with this index looks up an idempotency key after the snapshot of a MySQL transaction. It

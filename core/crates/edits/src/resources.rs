@@ -62,7 +62,7 @@ impl Design {
 
     /// Returns the name of a status, if all writers make a call and change that status in the same way.
     pub(super) fn status_behind_calls(&self) -> Option<Arc<str>> {
-        let first = self.writers().next().filter(|client| client.steps.contains(&ClientStep::Call))?;
+        let first = self.writers().next().filter(|client| client.has_call())?;
         let updated = first.cells().filter(|cell| self.scenario.updates(first, *cell));
         let (name, _) = updated
             .filter_map(|cell| self.scenario.cell(cell))

@@ -69,9 +69,7 @@ impl Role {
     /// Returns the settings that all clients of a role share: all but the name, the work times and the amount's size.
     /// A client with its own clock or link keeps its name, so that its key equals no other.
     fn grouping_key(&self) -> ClientSettings {
-        let untimed =
-            |step: &ClientStep| if matches!(step, ClientStep::Work(_)) { ClientStep::Work(Span::ZERO) } else { *step };
-        let steps = self.client.steps.iter().map(untimed).collect();
+        let steps = self.client.steps.iter().map(|step| step.retimed(|_| Span::ZERO)).collect();
         let name = if self.has_own_clock_or_link { self.client.name.clone() } else { Arc::default() };
         ClientSettings {
             name,
@@ -96,12 +94,10 @@ impl Role {
         scenario_with(design, &[self])
     }
 
-    /// Returns the role with another duration for each step of work.
+    /// Returns the role with another duration for each step of work, and each call that takes time.
     pub fn with_work(&self, retimed: impl Fn(Span) -> Span) -> Role {
-        let retime = |step: &ClientStep| {
-            if let ClientStep::Work(span) = step { ClientStep::Work(retimed(*span)) } else { *step }
-        };
-        Role { client: self.client.clone().with_steps(self.client.steps.iter().map(retime)), ..self.clone() }
+        let steps = self.client.steps.iter().map(|step| step.retimed(&retimed));
+        Role { client: self.client.clone().with_steps(steps), ..self.clone() }
     }
 }
 

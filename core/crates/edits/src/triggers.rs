@@ -33,7 +33,7 @@ pub fn follow_steps(old: &Scenario, new: &mut Scenario) {
 }
 
 fn updates_after_call(client: &ClientSettings) -> bool {
-    client.steps.iter().skip_while(|step| **step != ClientStep::Call).any(|step| step.is_update())
+    client.steps.iter().skip_while(|step| !step.is_call()).any(|step| step.is_update())
 }
 
 /// Returns the cell of each step that reaches the milestone, and `None` for a call.
@@ -45,7 +45,7 @@ fn targets(client: &ClientSettings, milestone: Milestone) -> Vec<Option<CellId>>
             | ClientStep::Atomic { .. }
             | ClientStep::Insert { .. }
             | ClientStep::Claim { .. } => Access::Write,
-            ClientStep::Call => Access::Call,
+            ClientStep::Call(_) => Access::Call,
             _ => return false,
         };
         let reached = [Milestone::before(**step), Milestone::on_sending(access), Some(Milestone::after(access))];

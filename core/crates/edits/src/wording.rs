@@ -30,6 +30,7 @@ pub fn instruction(current: &Design, design: &Design, edit: &Edit) -> Text {
         Edit::MoveInside(MisplacedStep::Commit) => tr!("commit before the unlock"),
         Edit::MoveInside(MisplacedStep::Work) => tr!("do the work inside the lock"),
         Edit::Unlock => tr!("unlock in a `finally` block"),
+        Edit::UnlockOnError => tr!("delete the marker after an error"),
         Edit::Exclusive => tr!("have writers take the exclusive lock"),
         Edit::SameLock => same_lock(current, design),
         Edit::LockOrder if design.scenario.lock.sorts_keys && !current.scenario.lock.sorts_keys => {

@@ -47,6 +47,8 @@ pub enum FaultEvent {
     Crashed { client: ClientId },
     /// A client restarted from its first step.
     Restarted { client: ClientId },
+    /// The step that a client has just begun raised an error, and had no effect.
+    StepFailed { client: ClientId },
     /// A server went down and its connections were closed.
     Down { node: NodeId },
     /// A server restarted, with or without its data.
@@ -102,6 +104,7 @@ impl FaultEvent {
             | FaultEvent::Resumed { client }
             | FaultEvent::RenewalStarved { client, .. }
             | FaultEvent::Crashed { client }
+            | FaultEvent::StepFailed { client }
             | FaultEvent::Restarted { client } => (Machine::Client(client), None),
             FaultEvent::Down { node }
             | FaultEvent::Up { node, .. }
@@ -144,6 +147,7 @@ impl FaultEvent {
             FaultEvent::FailureDetected { .. }
             | FaultEvent::Promoted { .. }
             | FaultEvent::Demoted { .. }
+            | FaultEvent::StepFailed { .. }
             | FaultEvent::Reset { .. }
             | FaultEvent::Request { .. }
             | FaultEvent::Reply { .. }

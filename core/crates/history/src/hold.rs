@@ -174,12 +174,15 @@ impl<'a> Hold<'a> {
         until_next_step.filter(is_release).last().map_or(self.time(self.left), |release| release.at)
     }
 
-    /// Returns the time that the client spent in work steps.
+    /// Returns the time that the client spent in work steps and slow calls.
     fn work_time(&self) -> Span {
         let events = &self.history.events[self.entered..self.left];
         let steps: Vec<_> = events.iter().filter_map(|event| Some((event.at, self.step_at(event)?))).collect();
         let ends = steps.iter().skip(1).map(|(at, _)| *at).chain([self.time(self.left)]);
-        let work = steps.iter().zip(ends).filter(|((_, step), _)| matches!(step, ClientStep::Work(_)));
+        let work = steps
+            .iter()
+            .zip(ends)
+            .filter(|((_, step), _)| matches!(step, ClientStep::Work(_)) || step.duration() > Span::ZERO);
         work.fold(Span::ZERO, |total, ((start, _), end)| total + end.since(*start))
     }
 

@@ -60,7 +60,7 @@ pub use pause::Pause;
 pub use resource::{Limit, ResourceInfo};
 pub use resource_kind::{KindWording, LimitRule, ResourceKind, UpdateContext, UpdateRule};
 pub use schedule::Schedule;
-pub use step::{ClientStep, InvalidStep, UpdateOptions};
+pub use step::{ClientStep, Ending, InvalidStep, UnlockOn, UpdateOptions};
 pub use work::{WorkEvent, WorkPart, WorkPlace};
 
 locklab_i18n::translations!();

@@ -113,6 +113,8 @@ pub enum RunPart {
     Pause,
     /// Work or renewal that stops while its process runs.
     StalledThread,
+    /// An error in a client's step.
+    StepError,
     /// A killed client or server.
     Crash,
     /// The promotion of a replica.
@@ -229,6 +231,7 @@ impl RunPart {
             RunPart::Clock => tr!("part" => "clock"),
             RunPart::Pause => tr!("part" => "pause"),
             RunPart::StalledThread => tr!("part" => "stalled thread"),
+            RunPart::StepError => tr!("part" => "error in a step"),
             RunPart::Crash => tr!("part" => "crash"),
             RunPart::Failover => tr!("part" => "failover"),
             RunPart::NetworkFault => tr!("part" => "network fault"),

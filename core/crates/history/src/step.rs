@@ -29,6 +29,8 @@ pub enum ClientStep {
         slot: u8,
         /// `cancel=1s`: abandons the call after this time. Zero cancels it before anything is sent.
         cancel: Option<Span>,
+        /// `on=success`: the endings after which it runs.
+        on: UnlockOn,
     },
     /// `extend`: renews the lease once.
     Extend {
@@ -82,12 +84,44 @@ pub enum ClientStep {
         /// The cell that the step names, or `None` for the client's own.
         cell: Option<CellId>,
     },
-    /// `call`: causes a side effect at the third party.
-    Call,
+    /// `call`: causes a side effect at the third party. With `call 80s` that takes so long, and takes effect at the end
+    /// even if the client has given up.
+    Call(Span),
     /// `begin`: starts a database transaction.
     Begin,
     /// `commit`: commits it.
     Commit,
+}
+
+/// When an `unlock` step runs. An *error* is what leaves an operation unfinished: an exception, a timeout or a lost
+/// connection. A client that stops because the stock is sold out, or its write is rejected, has had none.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum UnlockOn {
+    /// In any case, as in a `finally` block.
+    Always,
+    /// Unless there was an error, as outside `finally`.
+    Success,
+    /// Only after an error in an earlier step. The lock is otherwise kept, as a marker.
+    Error,
+}
+
+impl UnlockOn {
+    /// The values of the option `on`.
+    pub const NAMED: [(&'static str, UnlockOn); 2] = [("success", UnlockOn::Success), ("error", UnlockOn::Error)];
+
+    /// Returns whether the step runs in a pass that ends in this way.
+    pub fn includes(self, ending: Ending) -> bool {
+        !matches!((self, ending), (UnlockOn::Success, Ending::Error) | (UnlockOn::Error, Ending::Normal))
+    }
+}
+
+/// How a pass through a client's steps ends. See [`UnlockOn`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ending {
+    /// After its last step, or earlier because nothing is left to do.
+    Normal,
+    /// With an error.
+    Error,
 }
 
 /// The options that say what an update stores.
@@ -113,6 +147,8 @@ impl ClientStep {
     pub const WRITE: ClientStep = ClientStep::Write { cell: None, options: UpdateOptions::NONE };
     /// An `atomic` step without options.
     pub const ATOMIC: ClientStep = ClientStep::Atomic { cell: None, options: UpdateOptions::NONE, is_checked: true };
+    /// A `call` step that takes no time.
+    pub const CALL: ClientStep = ClientStep::Call(Span::ZERO);
 
     /// Returns a `lock` step without options.
     pub const fn lock(slot: u8) -> ClientStep {
@@ -121,7 +157,7 @@ impl ClientStep {
 
     /// Returns an `unlock` step without options.
     pub const fn unlock(slot: u8) -> ClientStep {
-        ClientStep::Unlock { slot, cancel: None }
+        ClientStep::Unlock { slot, cancel: None, on: UnlockOn::Always }
     }
 
     /// Returns the usual steps of a client: lock, read, work for `work`, write and unlock.
@@ -137,7 +173,36 @@ impl ClientStep {
 
     /// Returns whether the step updates a cell or calls the third party.
     pub fn is_effect(self) -> bool {
-        self.is_update() || self == ClientStep::Call
+        self.is_update() || self.is_call()
+    }
+
+    /// Returns whether this is a `call` step.
+    pub fn is_call(self) -> bool {
+        matches!(self, ClientStep::Call(_))
+    }
+
+    /// Returns whether this is a `lock` or an `unlock` step.
+    pub fn is_lock_or_unlock(self) -> bool {
+        matches!(self, ClientStep::Lock { .. } | ClientStep::Unlock { .. })
+    }
+
+    /// Returns whether this is an `unlock` step that runs in a pass with this ending.
+    pub fn unlocks_after(self, ending: Ending) -> bool {
+        matches!(self, ClientStep::Unlock { on, .. } if on.includes(ending))
+    }
+
+    /// Returns the time that the step's work or call takes. Any other step has none.
+    pub fn duration(self) -> Span {
+        if let ClientStep::Work(span) | ClientStep::Call(span) = self { span } else { Span::ZERO }
+    }
+
+    /// Returns the step with another [duration](ClientStep::duration), if it is work or a call that takes time.
+    pub fn retimed(self, retime: impl FnOnce(Span) -> Span) -> ClientStep {
+        match self {
+            ClientStep::Work(span) => ClientStep::Work(retime(span)),
+            ClientStep::Call(span) if span > Span::ZERO => ClientStep::Call(retime(span)),
+            other => other,
+        }
     }
 
     /// Returns whether the step updates a cell.
@@ -203,7 +268,7 @@ impl ClientStep {
             | ClientStep::Atomic { .. }
             | ClientStep::Insert { .. }
             | ClientStep::Claim { .. }
-            | ClientStep::Call
+            | ClientStep::Call(_)
             | ClientStep::Begin
             | ClientStep::Commit => None,
         }
@@ -231,39 +296,45 @@ impl ClientStep {
             ClientStep::Lock { ttl, cancel, .. } => [ttl.as_mut(), cancel.as_mut()],
             ClientStep::Unlock { cancel: span, .. } | ClientStep::Extend { ttl: span, .. } => [span.as_mut(), None],
             ClientStep::Work(span) => [Some(span), None],
+            ClientStep::Call(span) => [Some(span).filter(|span| **span > Span::ZERO), None],
             ClientStep::Check { .. }
             | ClientStep::Read { .. }
             | ClientStep::Write { .. }
             | ClientStep::Atomic { .. }
             | ClientStep::Insert { .. }
             | ClientStep::Claim { .. }
-            | ClientStep::Call
             | ClientStep::Begin
             | ClientStep::Commit => [None, None],
         };
         durations.into_iter().flatten()
     }
 
-    /// Formats the step with `target` as the words that name its lock or cell, such as `["orders", "shared"]`.
-    /// `states` are those of its cell; without them, a state is shown as its index.
-    pub fn format(self, target: impl IntoIterator<Item = String>, states: &[Arc<str>]) -> String {
-        let verb = match self {
+    /// Returns the first word of the step, unless it is only a duration.
+    pub fn keyword(self) -> Option<&'static str> {
+        Some(match self {
             ClientStep::Lock { .. } => "lock",
             ClientStep::Extend { .. } => "extend",
             ClientStep::Unlock { .. } => "unlock",
             ClientStep::Check { .. } => "check",
             ClientStep::Read { .. } => "read",
-            ClientStep::Work(span) => return span.to_string(),
+            ClientStep::Work(_) => return None,
             ClientStep::Write { .. } => "write",
             ClientStep::Atomic { .. } => "atomic",
             ClientStep::Insert { .. } => "insert",
             ClientStep::Claim { .. } => "claim",
-            ClientStep::Call => "call",
+            ClientStep::Call(_) => "call",
             ClientStep::Begin => "begin",
             ClientStep::Commit => "commit",
-        };
+        })
+    }
+
+    /// Formats the step with `target` as the words that name its lock or cell, such as `["orders", "shared"]`.
+    /// `states` are those of its cell; without them, a state is shown as its index.
+    pub fn format(self, target: impl IntoIterator<Item = String>, states: &[Arc<str>]) -> String {
+        let Some(verb) = self.keyword() else { return self.duration().to_string() };
         let mut words = vec![verb.to_owned()];
         words.extend(target);
+        words.extend((self.duration() > Span::ZERO).then(|| self.duration().to_string()));
         words.extend(matches!(self, ClientStep::Read { for_update: true, .. }).then(|| "for-update".to_owned()));
         words.extend(self.amount().map(|amount| format!("amount={amount}")));
         if let Some(to) = self.options().to {
@@ -274,6 +345,10 @@ impl ClientStep {
         words.extend(self.options().stores_call_result.then(|| "call-result".to_owned()));
         words.extend(self.ttl().map(|ttl| format!("ttl={ttl}")));
         words.extend(self.cancel().map(|cancel| format!("cancel={cancel}")));
+        if let ClientStep::Unlock { on, .. } = self {
+            words
+                .extend(UnlockOn::NAMED.iter().filter(|(_, named)| *named == on).map(|(name, _)| format!("on={name}")));
+        }
         words.join(" ")
     }
 
@@ -289,10 +364,12 @@ impl ClientStep {
         };
         let option = |prefix| words.iter().find_map(|word| word.strip_prefix(prefix)?.parse::<Span>().ok());
         let (ttl, cancel) = (option("ttl="), option("cancel="));
+        let on =
+            UnlockOn::NAMED.into_iter().find(|(name, _)| words.iter().any(|it| it.strip_prefix("on=") == Some(name)));
         Some(match words[0] {
             "lock" => ClientStep::Lock { slot, ttl, cancel },
             "extend" => ClientStep::Extend { slot, ttl },
-            "unlock" => ClientStep::Unlock { slot, cancel },
+            "unlock" => ClientStep::Unlock { slot, cancel, on: on.map_or(UnlockOn::Always, |(_, on)| on) },
             "check" => ClientStep::Check { slot },
             "read" => ClientStep::Read { cell, for_update: words.contains(&"for-update") },
             "write" => ClientStep::Write { cell, options },
@@ -301,7 +378,7 @@ impl ClientStep {
             "claim" => ClientStep::Claim { cell },
             "begin" => ClientStep::Begin,
             "commit" => ClientStep::Commit,
-            "call" => ClientStep::Call,
+            "call" => ClientStep::Call(option("").unwrap_or_default()),
             duration => ClientStep::Work(duration.parse().ok()?),
         })
     }
@@ -356,6 +433,8 @@ mod tests {
             "claim 2",
             "250ms",
             "call",
+            "call 1.5s",
+            "unlock 2 cancel=1s on=error",
         ] {
             assert_eq!(ClientStep::try_from(text.to_owned()).map(String::from).as_deref(), Ok(text));
         }

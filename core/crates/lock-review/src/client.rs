@@ -3,7 +3,7 @@
 use locklab_application::Reaction;
 use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, LockId};
-use locklab_history::{ClientStep, Mode};
+use locklab_history::{ClientStep, Mode, UnlockOn};
 use locklab_scenario::ClientSettings;
 
 use super::timing::{SHORT_WORK, WAIT, WAITER_START, WAITER_WORK};
@@ -16,7 +16,8 @@ pub(super) const WAITER: ClientId = ClientId(1);
 /// The index of the only lock in a client's list of locks.
 pub(super) const LOCK_SLOT: u8 = 0;
 /// An unlock that is cancelled before it sends anything.
-const SKIPPED_UNLOCK: ClientStep = ClientStep::Unlock { slot: LOCK_SLOT, cancel: Some(Span::ZERO) };
+const SKIPPED_UNLOCK: ClientStep =
+    ClientStep::Unlock { slot: LOCK_SLOT, cancel: Some(Span::ZERO), on: UnlockOn::Always };
 
 /// The workload of one client.
 #[derive(Clone, Copy, Debug)]

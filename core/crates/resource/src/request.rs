@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, RequestId};
 use locklab_history::{Access, CellId, Effect, EffectId, Outcome, Token, WorkPart};
 use serde::{Deserialize, Serialize};
@@ -35,6 +36,8 @@ pub struct ResourceRequest {
     pub in_transaction: bool,
     /// What an [`Access::Work`] does.
     pub work: Option<WorkPart>,
+    /// How long the third party takes for an [`Access::Call`].
+    pub call_time: Span,
 }
 
 impl ResourceRequest {

@@ -247,6 +247,7 @@ impl Template<'_> {
             for_update: self.for_update,
             in_transaction: self.in_transaction,
             work: None,
+            call_time: Default::default(),
         }
     }
 }

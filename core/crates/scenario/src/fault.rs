@@ -45,6 +45,8 @@ pub enum FaultKind {
     Pause { client: ClientId, worker_only: bool, duration: Option<Span> },
     /// Crashes a client, which starts again from its first step after `restart`.
     Crash { client: ClientId, restart: Option<Span> },
+    /// Makes a client's next step raise an error without taking effect.
+    Error { client: ClientId },
     /// Crashes a server, which comes back after `restart`. `data_kept` overrides its persistence setting.
     Down { node: NodeId, restart: Option<Span>, data_kept: Option<bool> },
     /// Crashes the master and promotes `to` after the delay `after`.
@@ -98,6 +100,7 @@ impl FaultKind {
         match self {
             FaultKind::Pause { .. } | FaultKind::StarveRenewal { .. } => FaultType::Pause,
             FaultKind::Crash { .. } | FaultKind::Down { .. } => FaultType::Crash,
+            FaultKind::Error { .. } => FaultType::Error,
             FaultKind::Failover { .. } => FaultType::Failover,
             FaultKind::Promote { .. } => FaultType::Promote,
             FaultKind::Partition { .. } | FaultKind::SilentPartition { .. } => FaultType::Partition,
@@ -119,6 +122,7 @@ impl FaultKind {
         match self {
             FaultKind::Pause { client, .. }
             | FaultKind::Crash { client, .. }
+            | FaultKind::Error { client }
             | FaultKind::Message { client, .. }
             | FaultKind::Reset { client, .. }
             | FaultKind::StarveRenewal { client, .. } => Some(Machine::Client(*client)),
@@ -163,6 +167,7 @@ impl FaultKind {
         let clients = match self {
             FaultKind::Pause { client, .. }
             | FaultKind::Crash { client, .. }
+            | FaultKind::Error { client }
             | FaultKind::Message { client, .. }
             | FaultKind::Reset { client, .. }
             | FaultKind::StarveRenewal { client, .. } => [Some(client), None],
@@ -221,6 +226,7 @@ impl FaultKind {
             | FaultKind::Message { .. }
             | FaultKind::Promote { .. }
             | FaultKind::Reset { .. }
+            | FaultKind::Error { .. }
             | FaultKind::ClockJump { .. }
             | FaultKind::Evict { .. }
             | FaultKind::FlushScripts { .. }

@@ -14,6 +14,8 @@ pub enum FaultType {
     Pause,
     /// A client or a server crashes, and may restart.
     Crash,
+    /// A client's step raises an error.
+    Error,
     /// The master crashes and a replica takes over.
     Failover,
     /// A replica is promoted beside a running master.
@@ -44,9 +46,10 @@ pub enum FaultType {
 
 impl FaultType {
     /// All types, in display order.
-    pub const ALL: [FaultType; 15] = [
+    pub const ALL: [FaultType; 16] = [
         FaultType::Pause,
         FaultType::Crash,
+        FaultType::Error,
         FaultType::Failover,
         FaultType::Promote,
         FaultType::Partition,
@@ -67,6 +70,7 @@ impl FaultType {
         match self {
             FaultType::Pause => "pause",
             FaultType::Crash => "crash",
+            FaultType::Error => "error",
             FaultType::Failover => "failover",
             FaultType::Promote => "promote",
             FaultType::Partition => "partition",
@@ -88,6 +92,7 @@ impl FaultType {
         match self {
             FaultType::Pause => tr!("fault" => "pause"),
             FaultType::Crash => tr!("fault" => "crash"),
+            FaultType::Error => tr!("fault" => "error"),
             FaultType::Failover | FaultType::Promote => tr!("fault" => "failover"),
             FaultType::Partition => tr!("fault" => "partition"),
             FaultType::Reset => tr!("fault" => "connection reset"),
@@ -118,6 +123,7 @@ impl FaultType {
         Some(match event {
             FaultEvent::Paused { .. } | FaultEvent::RenewalStarved { .. } => FaultType::Pause,
             FaultEvent::Crashed { .. } | FaultEvent::Down { .. } => FaultType::Crash,
+            FaultEvent::StepFailed { .. } => FaultType::Error,
             FaultEvent::Promoted { .. } => FaultType::Failover,
             FaultEvent::Partitioned { .. } => FaultType::Partition,
             FaultEvent::Reset { .. } => FaultType::Reset,
@@ -183,6 +189,7 @@ impl FaultType {
             FaultType::Crash => {
                 tr!("Crashes a client or server and optionally restarts it. A server may lose its data.")
             }
+            FaultType::Error => tr!("Makes a client's next step raise an error without taking effect."),
             FaultType::Failover => tr!("Crashes the master and promotes a replica."),
             FaultType::Promote => tr!("Promotes a replica while the old master keeps running."),
             FaultType::Partition => {
@@ -216,6 +223,7 @@ impl FaultType {
         match self {
             FaultType::Pause => "pause = \"A\"\nat    = \"A.acquired + 2s\"\nfor   = \"15s\"",
             FaultType::Crash => "crash         = \"A\"\nat            = \"A.acquired\"\nrestart_after = \"5s\"",
+            FaultType::Error => "error = \"A\"\nat    = \"A.before-write\"",
             FaultType::Failover => "failover = \"replica-1\"\nat       = \"A.acquired\"\nafter    = \"1s\"",
             FaultType::Promote => "promote = \"replica-1\"\nat      = \"A.acquired\"",
             FaultType::Partition => {

@@ -151,7 +151,7 @@ impl IgnoreRules<'_> {
                 .then_some(IgnoreReason::NotUsedByLock),
             ("servers", _) => self.server_key_reason(key),
             ("lock", _) => self.lock_key_reason(key),
-            ("third_party", _) => (!scenario.has_step(ClientStep::Call)).then_some(IgnoreReason::NotUsedBySteps),
+            ("third_party", _) => (!scenario.has_call()).then_some(IgnoreReason::NotUsedBySteps),
             (section, _) if section.split('.').next() == Some("resource") => self.resource_key_reason(key),
             (name, _) => {
                 let (_, members) = scenario.client_groups().into_iter().find(|(group, _)| *group == name)?;
@@ -306,7 +306,7 @@ impl IgnoreRules<'_> {
             Machine::Resource => {
                 self.scenario.resources.iter().all(|resource| self.scenario.is_colocated(resource.stored_in, self.lock))
             }
-            Machine::ThirdParty => !self.scenario.has_step(ClientStep::Call),
+            Machine::ThirdParty => !self.scenario.has_call(),
         }
     }
 

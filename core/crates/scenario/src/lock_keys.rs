@@ -10,7 +10,8 @@ use crate::{ClientSettings, Fault, FaultKind, KeyTemplate, Placeholder, Scenario
 
 impl Scenario {
     /// Returns the scenario as it runs: its keys are [those that the servers see](Scenario::expanded_keys), also
-    /// in its faults, and its clients have sorted them if `sort_keys` says so.
+    /// in its faults, and its clients have sorted them if `sort_keys` says so. A client's locks end with those of its
+    /// [later runs](ClientSettings::slots_per_run).
     ///
     /// # Panics
     /// May panic unless the scenario [can run](Scenario::check_runnable).
@@ -22,10 +23,14 @@ impl Scenario {
         }
         let mut expanded = self.clone();
         for (client, original) in expanded.clients.iter_mut().zip(&self.clients) {
-            for (lock, _) in &mut client.locks {
-                let key = self.expand(&self.lock.keys[usize::from(lock.0)], original);
-                *lock = LockId(keys.iter().position(|known| **known == key).expect("every key is listed") as u8);
-            }
+            let per_run = original.slots_per_run(&self.lock.keys);
+            let first = (0..original.locks.len()).map(|slot| (slot, 1));
+            let later = (2..=original.runs).flat_map(|run| per_run.iter().map(move |slot| (usize::from(*slot), run)));
+            client.locks = Vec::from_iter(first.chain(later).map(|(slot, run)| {
+                let (lock, mode) = original.locks[slot];
+                let key = self.expand(&self.lock.keys[usize::from(lock.0)], original, run);
+                (LockId(keys.iter().position(|known| **known == key).expect("every key is listed") as u8), mode)
+            }));
             if self.lock.sorts_keys {
                 sort_acquires(client);
                 self.sort_row_locks(client);
@@ -37,7 +42,7 @@ impl Scenario {
     }
 
     /// Returns each key that the servers see, in the order of [`LockSettings::keys`](crate::LockSettings::keys) and
-    /// then of the clients. A key that nobody takes is listed as the first client would take it.
+    /// then of the clients and their runs. A key that nobody takes is listed as the first client would take it.
     pub fn expanded_keys(&self) -> Vec<Arc<str>> {
         let mut keys: Vec<Arc<str>> = Vec::new();
         for (id, template) in (0..=u8::MAX).map(LockId).zip(&self.lock.keys) {
@@ -46,7 +51,12 @@ impl Scenario {
             if users.is_empty() {
                 users.extend(self.clients.first());
             }
-            for key in users.into_iter().map(|client| Arc::from(self.expand(template, client))) {
+            let runs_of = |client: &ClientSettings| {
+                let mut per_run = client.slots_per_run(&self.lock.keys).into_iter();
+                if per_run.any(|slot| client.locks[usize::from(slot)].0 == id) { client.runs } else { 1 }
+            };
+            let uses = users.into_iter().flat_map(|client| (1..=runs_of(client)).map(move |run| (client, run)));
+            for key in uses.map(|(client, run)| Arc::from(self.expand(template, client, run))) {
                 if !keys.contains(&key) {
                     keys.push(key);
                 }
@@ -80,7 +90,7 @@ impl Scenario {
         for client in &self.clients {
             for (lock, _) in client.locks.iter().filter(|(lock, _)| usize::from(lock.0) < self.lock.keys.len()) {
                 let key = self.key_of(*lock, client);
-                let text = self.expand(&key, client);
+                let text = self.expand(&key, client, 1);
                 match known.iter().find(|(other, _)| *other == text) {
                     Some((_, other)) if *other != key => return Some([other.clone(), key]),
                     Some(_) => {}
@@ -91,7 +101,8 @@ impl Scenario {
         None
     }
 
-    /// Expands the keys in an eviction or an operator's command, for the client of the trigger or else the first.
+    /// Expands the keys in an eviction or an operator's command, for the client of the trigger or else the first,
+    /// in its first run.
     pub fn expand_in_fault(&self, fault: &mut Fault) {
         let named = fault.clients().next().map(|worker| self.settings_of(worker));
         let client = named.unwrap_or(&self.clients[0]);
@@ -99,7 +110,7 @@ impl Scenario {
             self.lock
                 .keys
                 .iter()
-                .fold(text.to_owned(), |text, key| text.replace(&key.to_string(), &self.expand(key, client)))
+                .fold(text.to_owned(), |text, key| text.replace(&key.to_string(), &self.expand(key, client, 1)))
         };
         match &mut fault.kind {
             FaultKind::Evict { key, .. } => *key = expand(key).into(),
@@ -126,15 +137,20 @@ impl Scenario {
         }
     }
 
-    fn expand(&self, key: &KeyTemplate, client: &ClientSettings) -> String {
+    fn expand(&self, key: &KeyTemplate, client: &ClientSettings, run: u32) -> String {
         let name_of = |cell: CellId| self.cell(cell).map(|(name, _)| name);
-        let operation = client.operation_name(&self.resources);
+        let operation = key.has(&Placeholder::Operation).then(|| {
+            let stated = client.operation_name(&self.resources);
+            let series = stated.as_ref().or_else(|| name_of(self.job_of(client)?)).unwrap_or(&client.name);
+            let has_several = self.clients.iter().any(|it| !it.slots_per_run(&self.lock.keys).is_empty());
+            if has_several { format!("{series}-{run}").into() } else { series.clone() }
+        });
         key.expand(|placeholder| {
             let name = match placeholder {
                 Placeholder::OwnCell => name_of(client.cell),
                 Placeholder::Cell(name) => Some(name),
                 Placeholder::Client => None,
-                Placeholder::Operation => operation.as_ref().or_else(|| name_of(self.job_of(client)?)),
+                Placeholder::Operation => operation.as_ref(),
             };
             name.unwrap_or(&client.name)
         })
@@ -142,6 +158,16 @@ impl Scenario {
 }
 
 impl ClientSettings {
+    /// Returns the slots whose key differs between the client's runs, because it names the operation.
+    pub fn slots_per_run(&self, keys: &[KeyTemplate]) -> Vec<u8> {
+        let differs = |slot: &u8| {
+            let key = keys.get(usize::from(self.locks[usize::from(*slot)].0.0));
+            key.is_some_and(|key| key.has(&Placeholder::Operation))
+                && self.steps.iter().any(|it| it.slot() == Some(*slot))
+        };
+        (0..self.locks.len() as u8).filter(|slot| self.runs > 1 && differs(slot)).collect()
+    }
+
     /// Iterates over those of a scenario's `keys` that the steps use.
     pub(crate) fn keys_in<'a>(&'a self, keys: &'a [KeyTemplate]) -> impl Iterator<Item = &'a KeyTemplate> {
         let used = (0..).zip(&self.locks).filter(|(slot, _)| self.steps.iter().any(|step| step.slot() == Some(*slot)));

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use locklab_history::{Access, ClientStep};
+use locklab_history::{Access, ClientStep, Ending};
 
 /// A point in a client's execution, as in `at = "A.acquired"`. A milestone has the same meaning for every lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -126,7 +126,7 @@ impl Milestone {
             | ClientStep::Atomic { .. }
             | ClientStep::Insert { .. }
             | ClientStep::Claim { .. } => Some(Milestone::BeforeWrite),
-            ClientStep::Call => Some(Milestone::BeforeCall),
+            ClientStep::Call(_) => Some(Milestone::BeforeCall),
             ClientStep::Begin => Some(Milestone::BeforeBegin),
             ClientStep::Commit => Some(Milestone::BeforeCommit),
             ClientStep::Unlock { .. } => Some(Milestone::BeforeUnlock),
@@ -201,7 +201,7 @@ impl Milestone {
             Milestone::OwnershipChecked => any(|step| matches!(step, ClientStep::Check { .. })),
             Milestone::BeforeRead | Milestone::Read => any(|step| matches!(step, ClientStep::Read { .. })),
             Milestone::BeforeWrite | Milestone::WriteSent | Milestone::Wrote => any(|step| step.is_effect()),
-            Milestone::BeforeCall | Milestone::CallSent | Milestone::Called => steps.contains(&ClientStep::Call),
+            Milestone::BeforeCall | Milestone::CallSent | Milestone::Called => steps.iter().any(|step| step.is_call()),
             Milestone::WorkSent | Milestone::Worked => any(|step| matches!(step, ClientStep::Work(_))),
             Milestone::BeforeBegin
             | Milestone::Began
@@ -213,7 +213,7 @@ impl Milestone {
             Milestone::ReleaseSent | Milestone::ReleaseExecuted | Milestone::Released => {
                 any(|step| matches!(step, ClientStep::Lock { .. }))
             }
-            Milestone::BeforeUnlock => any(|step| matches!(step, ClientStep::Unlock { .. })),
+            Milestone::BeforeUnlock => any(|step| step.unlocks_after(Ending::Normal)),
         }
     }
 }

@@ -111,6 +111,11 @@ impl Scenario {
             .any(|resource| resource.kind.forbids_overlap() && resource.stored_in == ResourceStore::Database)
     }
 
+    /// Returns whether any client calls the third party.
+    pub fn has_call(&self) -> bool {
+        self.clients.iter().any(ClientSettings::has_call)
+    }
+
     /// Returns whether any client has this step.
     pub fn has_step(&self, step: ClientStep) -> bool {
         self.clients.iter().any(|client| client.steps.contains(&step))
@@ -196,7 +201,7 @@ pub(crate) fn mark_timed_jobs(resources: &mut [ResourceSettings], clients: &[Cli
         let mut users = clients.iter().filter(|client| client.cells_in_use().any(|cell| own.contains(&cell.0)));
         if resource.kind == ResourceKind::Job
             && clients.iter().any(|client| own.contains(&client.cell.0) && client.has_only_timed_work())
-            && users.all(|client| client.cells().next().is_none() && !client.steps.contains(&ClientStep::Call))
+            && users.all(|client| client.cells().next().is_none() && !client.has_call())
         {
             resource.kind = ResourceKind::TimedJob;
         }

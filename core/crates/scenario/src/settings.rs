@@ -243,10 +243,11 @@ impl LockSettings {
     /// Returns the timeout of a request to the data or the third party. A lock's default, such as the 50 ms that
     /// Redlock gives each node, is only for its servers. Other requests then get two TTLs, as a design review assumes
     /// for a client without a timeout. With none, a holder that renews would wait for a lost reply for ever.
-    pub fn data_timeout(&self) -> Option<Span> {
+    /// The two TTLs come on top of the client's `longest_call`.
+    pub fn data_timeout(&self, longest_call: Span) -> Option<Span> {
         let default = self.defaults.timeout.map(|timeout| Span(timeout.0 / self.connection.time_scale.max(1)));
         let is_default = !self.connection.has_explicit_timeout && self.timeout == default;
-        self.timeout.map(|timeout| if is_default { timeout.max(self.ttl + self.ttl) } else { timeout })
+        self.timeout.map(|timeout| if is_default { timeout.max(self.ttl + self.ttl) + longest_call } else { timeout })
     }
 
     /// Returns the defaults of the Redis client under `lock`, with the scenario's overrides.
@@ -444,6 +445,16 @@ impl ClientSettings {
             Placeholder::Client | Placeholder::OwnCell | Placeholder::Operation => &self.name,
         });
         Some(name.into())
+    }
+
+    /// Returns whether the client calls the third party.
+    pub fn has_call(&self) -> bool {
+        self.steps.iter().any(|step| step.is_call())
+    }
+
+    /// Returns the time that its slowest call takes.
+    pub fn longest_call(&self) -> Span {
+        self.steps.iter().filter(|step| step.is_call()).map(|step| step.duration()).max().unwrap_or_default()
     }
 
     /// Iterates over the cell of each step that reads or updates one.

@@ -47,6 +47,7 @@ pub fn fault_class(fault: &Fault, keeps_data: bool) -> Option<FaultClass> {
         FaultKind::StarveRenewal { .. } => FaultClass::PauseRenewal,
         FaultKind::Crash { restart: None, .. } => FaultClass::Crash,
         FaultKind::Crash { restart: Some(_), .. } => FaultClass::CrashRestart,
+        FaultKind::Error { .. } => FaultClass::Error,
         FaultKind::Evict { .. } => FaultClass::Evict,
         FaultKind::FlushScripts { .. } => FaultClass::FlushScripts,
         FaultKind::RefuseWrites { .. } => FaultClass::RefuseWrites,

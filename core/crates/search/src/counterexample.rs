@@ -7,7 +7,9 @@ use locklab_history::choices::{Choice, Choices};
 use locklab_history::time::{Span, Time};
 use locklab_history::{EndReason, History};
 use locklab_scenario::{Fault, FaultKind, FaultTime, Scenario, Trigger};
-use locklab_simulator::{InjectedFault, MAX_STEPS, Model, NotApplicable, Plan, Recorder, Sink, World, last_trigger};
+use locklab_simulator::{
+    InjectedFault, MAX_STEPS, Model, NotApplicable, Plan, Recorder, Sink, World, last_trigger, time_before_step,
+};
 
 use super::Cost;
 use super::sink::CheckerSink;
@@ -76,8 +78,15 @@ impl Counterexample {
                 // A search records no events, so replay the run up to the fault to find the event that triggered it.
                 let history = replay(plan, &faults, choices, Some(fault.at));
                 let earlier_events = history.events.get(..fault.event_count as usize);
-                let (trigger, occurrence) = earlier_events.and_then(last_trigger).ok_or(Unconfirmed::NotReproduced)?;
-                FaultTime { trigger, occurrence, delay: Span::ZERO }
+                let time = earlier_events.and_then(|events| match fault.kind {
+                    FaultKind::Error { client } => time_before_step(events, client),
+                    _ => last_trigger(events).map(|(trigger, occurrence)| FaultTime {
+                        trigger,
+                        occurrence,
+                        delay: Span::ZERO,
+                    }),
+                });
+                time.ok_or(Unconfirmed::NotReproduced)?
             };
             faults.push(Fault { kind: with_duration(fault), at });
         }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use locklab_application::{WorkerInput, WorkerOutput};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, NodeId, RequestId};
-use locklab_history::{ClientEvent, CodeLocation, DeadEntry, EventKind, LockEvent, LossReason, Machine};
+use locklab_history::{ClientEvent, CodeLocation, DeadEntry, EventKind, FaultEvent, LockEvent, LossReason, Machine};
 
 use super::Backend;
 use super::adversary::InjectionPoint;
@@ -106,15 +106,23 @@ impl<B: Backend, S: Sink> World<B, S> {
                 Ok(WorkerOutput::Cancel { request, reason }) => self.cancel(client, request, reason)?,
                 Ok(WorkerOutput::ShareToken { lock, token }) => self.share_token(client, lock, token)?,
                 Ok(WorkerOutput::Acknowledge) => self.acknowledge(client),
+                Ok(WorkerOutput::StepFailed) => {
+                    self.client(client).pending_errors -= 1;
+                    self.emit(|| EventKind::Fault(FaultEvent::StepFailed { client }));
+                }
                 Ok(WorkerOutput::Event(event)) => {
                     self.track_client_event(client, &event);
                     // Only a search's adversary, which chooses its own faults, needs the injection point.
                     let point = self.adversary.is_some().then(|| InjectionPoint::after(client, &event));
                     let may_be_late = self.may_be_late(client, &event);
+                    let is_step = matches!(event, ClientEvent::Step { .. });
                     self.emit(|| EventKind::Client { client, event });
                     self.inject_at(point.unwrap_or(InjectionPoint::None))?;
                     if may_be_late {
                         self.choose_late_answer(client)?;
+                    }
+                    if is_step {
+                        input = self.pending_error(client);
                     }
                 }
                 Ok(WorkerOutput::Choose { label, count }) => {
@@ -126,6 +134,11 @@ impl<B: Backend, S: Sink> World<B, S> {
                 }
             }
         }
+    }
+
+    /// Returns the input that makes the client's announced step fail, if an error waits for it.
+    pub(super) fn pending_error(&mut self, client: ClientId) -> Option<WorkerInput> {
+        (self.client(client).pending_errors > 0).then_some(WorkerInput::FailStep)
     }
 
     /// Records that a client sends a command, injects the faults at that point, and sends it.

@@ -83,6 +83,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 Recovery::Heal(from, to)
             }
             FaultKind::Crash { .. }
+            | FaultKind::Error { .. }
             | FaultKind::Down { .. }
             | FaultKind::Failover { .. }
             | FaultKind::Promote { .. }
@@ -126,6 +127,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         match kind {
             FaultKind::Pause { client, worker_only, duration } => return self.pause(*client, *worker_only, *duration),
             FaultKind::Crash { client, restart } => return self.crash(*client, *restart),
+            FaultKind::Error { client } => self.client(*client).pending_errors += 1,
             FaultKind::Down { node, restart, data_kept } => {
                 let data_kept = data_kept.unwrap_or(self.plan.data_kept);
                 if !self.node(*node).up {

@@ -32,11 +32,13 @@ impl<B: Backend, S: Sink> World<B, S> {
         });
     }
 
-    /// At the end of a run, reports the faults that never fired and those that saw no message.
+    /// At the end of a run, reports the faults that never fired and those that saw no message or step.
     pub(super) fn report_unfired_faults(&mut self) {
         let unfired = self.unfired_faults();
         let without_message: Vec<usize> = (0..self.plan.faults.len())
-            .filter(|fault| !unfired.contains(fault) && self.waits_for_message(*fault))
+            .filter(|fault| {
+                !unfired.contains(fault) && (self.waits_for_message(*fault) || self.waits_for_step(*fault, &unfired))
+            })
             .collect();
         unfired.into_iter().for_each(|fault| self.report_ineffective(fault, false));
         without_message.into_iter().for_each(|fault| self.report_ineffective(fault, true));
@@ -76,6 +78,15 @@ impl<B: Backend, S: Sink> World<B, S> {
         let mut unfired: Vec<usize> = untriggered.chain(scheduled).collect();
         unfired.sort_unstable();
         unfired
+    }
+
+    /// Returns whether a triggered error is still waiting for its client's next step. Of several, the last ones are.
+    fn waits_for_step(&self, fault: usize, unfired: &[usize]) -> bool {
+        let faults = &self.plan.faults;
+        let FaultKind::Error { client } = faults[fault].kind else { return false };
+        let later =
+            (fault + 1..faults.len()).filter(|it| faults[*it].kind == faults[fault].kind && !unfired.contains(it));
+        later.count() < self.clients[usize::from(client.0)].pending_errors.into()
     }
 
     /// Returns whether a triggered message fault is still waiting for its client's next message.

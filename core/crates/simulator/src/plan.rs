@@ -86,6 +86,9 @@ pub struct Plan {
     /// Whether the order of simultaneous events is a choice point. Otherwise faults come first, then servers, then
     /// clients in scenario order.
     pub reorders_events: bool,
+    /// Whether a search's errors may strike `lock` and `unlock`. The faults of the network cover their failures, so it
+    /// takes a scenario that states an error.
+    pub errors_strike_locks: bool,
     /// Whether [`simulate_once`](crate::simulate_once) skips the attempts at a lock that are certain to fail.
     pub skips_attempts: bool,
     /// Whether the lock keeps state in its connections, as with a database or a Redis transaction. A connection then
@@ -177,6 +180,7 @@ impl Plan {
         scenario.check_runnable().map_err(|error| NotApplicable { reason: error.reason })?;
         let requested_ttl = scenario.lock.ttl;
         let scenario = &*scenario.with_granted_ttl(spec);
+        let slots_per_run = Vec::from_iter(scenario.clients.iter().map(|it| it.slots_per_run(&scenario.lock.keys)));
         let scenario = &*scenario.with_expanded_keys();
         let topology = scenario.topology_for(spec);
         let names = topology.names();
@@ -215,7 +219,7 @@ impl Plan {
         let setup_commands = tables.into_iter().chain(data.setup_commands()).map(Arc::new).collect();
         let workers = scenario.with_standbys();
         let clients: Vec<ClientPlan> = (0..workers.clients.len())
-            .map(|id| client_plan(&workers, spec, id, scenario.standby_for(id), &params, &data))
+            .map(|id| client_plan(&workers, spec, id, scenario.standby_for(id), &params, &data, &slots_per_run))
             .collect();
         let memory = match scenario.servers.memory {
             Memory::Available => redis::MemoryUsage::Available,
@@ -258,6 +262,7 @@ impl Plan {
             faults: scenario.faults.clone(),
             time_limit: scenario.time_limit,
             reorders_events: false,
+            errors_strike_locks: scenario.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Error { .. })),
             skips_attempts: false,
             has_sessions: topology == Topology::Database || spec.uses_redis_transactions(),
             params,
@@ -458,6 +463,7 @@ fn client_plan(
     standby_for: Option<ClientId>,
     params: &[Params],
     data: &DataPlan,
+    slots_per_run: &[Vec<u8>],
 ) -> ClientPlan {
     let client = &scenario.clients[id];
     let threads = threads(scenario, ClientId(id as u16));
@@ -478,9 +484,10 @@ fn client_plan(
         every: client.every,
         schedule_shift: EPOCH + client.starts.0 as i64 - add_span(clock.read(starts).monotonic, start_delay),
         locks: client.locks.clone(),
+        slots_per_run: slots_per_run[standby_for.map_or(id, |first| first.0.into())].clone(),
         wait: client.wait,
         retry: scenario.lock.retry,
-        timeout: scenario.lock.data_timeout(),
+        timeout: scenario.lock.data_timeout(client.longest_call()),
         connection: scenario.lock.connection_policy(spec),
         ttl: scenario.lock.ttl,
         process: client.process.clone(),

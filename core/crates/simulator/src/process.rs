@@ -235,7 +235,8 @@ impl<B: Backend, S: Sink> World<B, S> {
     fn catch_up(&mut self, client: ClientId) -> Result<(), B::Error> {
         self.update_suspension(client)?;
         if std::mem::take(&mut self.client(client).interrupted) {
-            self.drain(client, None)?;
+            let error = self.pending_error(client);
+            self.drain(client, error)?;
         }
         let incarnation = self.client(client).incarnation;
         for item in std::mem::take(&mut self.client(client).backlog) {

@@ -265,6 +265,8 @@ pub(super) struct ClientState {
     pub request_fault: Option<MessageFault>,
     /// The fault to apply to the client's next reply.
     pub reply_fault: Option<MessageFault>,
+    /// The number of errors that wait for a step of the client.
+    pub pending_errors: u8,
 }
 
 impl ClientState {
@@ -296,6 +298,7 @@ impl ClientState {
             holds: 0,
             request_fault: None,
             reply_fault: None,
+            pending_errors: 0,
         }
     }
 

@@ -17,7 +17,7 @@ use std::mem::discriminant;
 
 use locklab_history::time::{LocalClock, Time};
 use locklab_history::wire::{ClientId, NodeId, Record, RequestId};
-use locklab_history::{Machine, Phase};
+use locklab_history::{Access, Machine, Phase};
 use locklab_locks::Ownership;
 use locklab_resource::ResourceRequest;
 use locklab_scenario::{FaultKind, Topology};
@@ -232,6 +232,7 @@ impl<S: Sink> World<Model, S> {
             holds,
             request_fault,
             reply_fault,
+            pending_errors,
         } = client;
         (connected, broken, silent_links, up, paused, interrupted, incarnation, progress).hash(hasher);
         // Once the last run has begun, a restart no longer depends on the schedule.
@@ -244,7 +245,7 @@ impl<S: Sink> World<Model, S> {
             routes.hash(hasher);
         }
         self.hash_clock(clock, hasher);
-        (request_fault, reply_fault, critical_sections.len()).hash(hasher);
+        (request_fault, reply_fault, pending_errors, critical_sections.len()).hash(hasher);
         for (lock, hold) in critical_sections {
             (lock, holds - hold).hash(hasher);
         }
@@ -381,8 +382,12 @@ impl<S: Sink> World<Model, S> {
             for_update,
             in_transaction,
             work,
+            call_time,
         } = body;
         work.iter().for_each(|part| part.hash(hasher));
+        if *access == Access::Call {
+            call_time.hash(hasher);
+        }
         self.clients[usize::from(client.0)].holds.saturating_sub(*hold).hash(hasher);
         (cell, access, id, key, token, base, value, amount, now_ms, for_update, in_transaction).hash(hasher);
     }

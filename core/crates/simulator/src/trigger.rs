@@ -7,9 +7,9 @@ use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 
 use locklab_application::RequestAge;
-use locklab_history::time::Time;
+use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, Command};
-use locklab_history::{Access, ClientEvent, ClientStep, Event, EventKind, LockEvent, Phase};
+use locklab_history::{Access, ClientEvent, Event, EventKind, LockEvent, Phase};
 use locklab_scenario::{FaultTime, Milestone, Trigger};
 
 use super::Plan;
@@ -162,16 +162,15 @@ impl TriggerMatcher {
     }
 }
 
-/// Returns whether a scenario trigger can refer to `event`. Of the `Step` events, only `unlock` counts here: the caller
-/// handles the steps that access the resource.
+/// Returns whether a scenario trigger can refer to `event`. The caller handles the `Step` events.
 pub(super) fn is_milestone(event: &ClientEvent) -> bool {
     match event {
         ClientEvent::Lock { event, .. } => lock_milestone(event).is_some(),
         ClientEvent::Started { .. } | ClientEvent::Entered { .. } | ClientEvent::Finished { .. } => true,
-        ClientEvent::Step { step } => matches!(step, ClientStep::Unlock { .. }),
         ClientEvent::ResourceRequest { access, .. } => Milestone::on_sending(*access).is_some(),
         ClientEvent::ResourceReply { accepted, .. } => *accepted,
         ClientEvent::Left { .. }
+        | ClientEvent::Step { .. }
         | ClientEvent::Work(_)
         | ClientEvent::ResourceTimeout { .. }
         | ClientEvent::AlreadyDone { .. }
@@ -188,6 +187,24 @@ pub fn last_trigger(events: &[Event]) -> Option<(Trigger, u32)> {
     let trigger = events.iter().rev().find_map(|event| trigger_of(event, events))?;
     let count = occurrences(&trigger, events);
     Some((trigger, count))
+}
+
+/// Returns the time of an error that is to strike the last step that `client` has begun in `events`.
+///
+/// No trigger names the start of work, for example. In `read, 1s, 2s`, it is `A.read` for the first work, and
+/// `A.read + 1us` for the second.
+pub fn time_before_step(events: &[Event], client: ClientId) -> Option<FaultTime> {
+    let is_step = |it: &Event| matches!(it.kind, EventKind::Client { client: own, event: ClientEvent::Step { .. } } if own == client);
+    let step = events.iter().rposition(is_step)?;
+    let is_own = |it: &Event| matches!(it.kind, EventKind::Client { client: own, .. } if own == client);
+    let named = (0..=step).rfind(|at| is_own(&events[*at]) && trigger_of(&events[*at], &events[..=*at]).is_some())?;
+    let (trigger, occurrence) = last_trigger(&events[..=named])?;
+    let delay = match events[named..step].iter().rfind(|event| is_step(event)) {
+        Some(earlier) if earlier.at == events[step].at => return None,
+        Some(earlier) => earlier.at.since(events[named].at) + Span(1),
+        None => Span::ZERO,
+    };
+    Some(FaultTime { trigger, occurrence, delay })
 }
 
 /// Returns the trigger and occurrence number (from 1) of each event, or `None` if no trigger can refer to it.

@@ -124,7 +124,7 @@ fn no_scenario_contradicts_the_matrix() {
         }
         // The table has one resource and no third party, so it makes no claim about other applications.
         let [resource] = &scenario.resources[..] else { continue };
-        if scenario.has_step(ClientStep::Call) {
+        if scenario.has_call() {
             continue;
         }
         let fault_free = Scenario { faults: Vec::new(), ..scenario.clone() };

@@ -130,7 +130,7 @@ fn each_version_is_no_worse_than_its_predecessor_except_in_known_cells() {
         "",
         "pause-work, reentry",
     ];
-    let report = report(&CompareRequest { is_detailed: false, ..request(&VERSIONS, &FailureMode::ALL) });
+    let report = report(&CompareRequest { is_detailed: false, ..request(&VERSIONS, &FailureMode::of_locks()) });
     let order = ["not-applicable", "safe", "unavailable", "stuck", "corrupted"];
     let rank = |cell: &CompareCell| order.iter().position(|name| *name == cell.result.verdict.name());
     for ((rows, names), expected) in report.rows.windows(2).zip(VERSIONS.windows(2)).zip(exceptions) {
@@ -225,7 +225,7 @@ fn fencing_keeps_data_safe_despite_overlap() {
 #[test]
 #[ignore = "slow; run by cargo xtask test slow"]
 fn each_worst_run_replays_and_has_a_cause() {
-    let report = report(&request(&["v1", "v4", "v6", "none+script"], &FailureMode::ALL));
+    let report = report(&request(&["v1", "v4", "v6", "none+script"], &FailureMode::of_locks()));
     let mut checked = 0;
     for (row, cell) in report.cells() {
         let Some((worst, run)) = cell.result.worst_run.as_ref().zip(replay(cell)) else { continue };
@@ -324,8 +324,11 @@ fn serialized_names_match_command_line_names() {
 fn verdicts_do_not_depend_on_the_scale_of_the_ttl() {
     let verdicts = |ttl: &str| {
         let workload = ComparedWorkload::Standard { ttl: ttl.parse().ok(), work: None };
-        let report =
-            report(&CompareRequest { workload, is_detailed: false, ..request(&["constant-token"], &FailureMode::ALL) });
+        let report = report(&CompareRequest {
+            workload,
+            is_detailed: false,
+            ..request(&["constant-token"], &FailureMode::of_locks())
+        });
         Vec::from_iter(report.cells().map(|(_, cell)| (cell.fault, cell.result.verdict.name())))
     };
     assert_eq!([verdicts("1s"), verdicts("1m")], [verdicts("3s"), verdicts("3s")]);

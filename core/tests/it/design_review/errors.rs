@@ -1,13 +1,15 @@
-//! What a file says about errors: its reactions to a failed acquire, and its isolation level.
+//! Errors in a review, and what a file says about them: its unlocks, its reactions and its isolation level.
 
 use locklab_core::api::{self, RunSpec, ScenarioSource};
-use locklab_core::checker::RunVerdict;
+use locklab_core::checker::{Harm, RunVerdict};
 use locklab_core::compare::FailureMode;
-use locklab_core::design_review::{DesignReport, Verdict};
+use locklab_core::design_review::{DesignReport, TestBed, Verdict};
 use locklab_core::edits::Edit;
+use locklab_core::edits::fix::{Problem, TrialRun, find_for_run};
+use locklab_core::scenario::library;
 
 use super::one_verdict::{input, review_under, scope, with};
-use super::search::{offered_edits, system};
+use super::search::{design, offered_edits, system};
 
 fn verdict(source: ScenarioSource, settings: &[&str]) -> RunVerdict {
     api::run(&with(source, settings)).unwrap().verdict().unwrap()
@@ -94,4 +96,53 @@ fn a_lock_in_the_database_is_taken_before_a_transaction_that_has_a_snapshot() {
     let review = review_under(FailureMode::Pause, with(input!("read-then-sell"), &settings));
     assert_eq!((advice(&review).0, advice(&review).1[0]), (Verdict::Broken, "begin-inside"));
     assert!(review.diagnosis.example.unwrap().story.english().contains("snapshot before it waited for the lock"));
+}
+
+#[test]
+fn clients_that_all_went_on_during_an_outage_are_told_to_stop() {
+    let design = system(&library::find("application/go-on-when-redis-is-down").unwrap().scenario());
+    let run = TrialRun::new(&design, &design.scenario).unwrap();
+    let advice = find_for_run(&design, &run, Problem::of_run(&run).unwrap(), None);
+    assert_eq!(advice.fix.unwrap().design.edit_ids(), ["no-on_acquire_error"]);
+}
+
+#[test]
+fn an_unlock_that_an_error_skips_moves_into_finally() {
+    let spec = RunSpec::from(&design("lock, read, 1s, write, unlock on=success", &["lock.kind=watchdog"]));
+    let review = review_under(FailureMode::Error, spec);
+    assert_eq!((advice(&review), review.advised_verdict), ((Verdict::AtRisk, vec!["unlock"]), Verdict::Safe));
+    let diff = review.steps[0].code.programs[0].diff.english();
+    assert!(diff.contains("+ try:") && diff.contains("+ finally: unlock"), "{diff}");
+}
+
+#[test]
+fn a_marker_is_deleted_after_an_error() {
+    let review = review_under(FailureMode::Error, RunSpec::new(input!("kept-marker")));
+    assert_eq!(advice(&review), (Verdict::AtRisk, vec!["unlock-on-error"]));
+}
+
+#[test]
+fn an_outage_leaves_a_payout_undone_unless_a_queue_outlasts_it() {
+    let wallet =
+        "resource.kind=ledger ; resource.idempotency_key=true ; third_party.idempotency_key=true ; lock.kind=none";
+    for (steps, mode) in [("atomic, call", FailureMode::ThirdPartyOutage), ("call, atomic", FailureMode::StoreOutage)] {
+        let harms = |queue: &[&str]| {
+            let result =
+                TestBed::new(system(&design(steps, &[&[wallet], queue].concat()))).unwrap().evaluate(mode.into());
+            assert!(result.result.runs > 0, "{mode}");
+            Vec::from_iter(result.harms.into_keys())
+        };
+        assert!(matches!(harms(&[])[..], [Harm::HalfDone(_)]), "{mode}");
+        assert_eq!(harms(&["redeliver_after=30s"]), [], "{mode}");
+    }
+}
+
+#[test]
+fn no_assumed_timeout_cuts_a_slow_call_short() {
+    let job = "resource.kind=job ; skip_if_done=true ; redeliver_after=5m ; third_party.idempotency_key=true";
+    for lock in ["lock.kind=watchdog", "lock.kind=redlock ; ttl=100s"] {
+        let scenario = design("lock, read, call 80s, write, unlock", &[job, lock]);
+        let test_bed = TestBed::new(system(&scenario)).unwrap();
+        assert!(!test_bed.evaluate(FailureMode::DropReply.into()).has(Harm::MissedRun), "{lock}");
+    }
 }

@@ -77,7 +77,7 @@ fn assert_agrees(current: &Design, design: &Design) {
         let steps = &design.scenario.clients[members.start].steps;
         let count = |words| lines.iter().filter(|line| line.starts_with(words)).count();
         assert_eq!(count("work"), steps.iter().filter(|it| matches!(it, ClientStep::Work(_))).count(), "{context}");
-        assert_eq!(count("call"), steps.iter().filter(|it| **it == ClientStep::Call).count(), "{context}");
+        assert_eq!(count("call"), steps.iter().filter(|it| it.is_call()).count(), "{context}");
         let updates = ["UPDATE", "INSERT", "SET", "MSET", "INCRBY", "EVAL"].map(count).iter().sum::<usize>();
         assert!(updates >= steps.iter().filter(|step| step.is_update()).count(), "{context}");
     }

@@ -58,7 +58,7 @@ fn a_key_that_does_not_say_who_shares_it_is_an_error() {
         (shop("user:{client"), "invalid key"),
         (shop("{cell}").replace("'atomic bob'", "'atomic bob', 'atomic stock'"), "no single cell"),
         (shop("{client}").replace("bob", "client"), "both a placeholder and a cell's name"),
-        (shop("{operation}").replace("name = 'B',", "name = 'B', runs = 2,"), "each run is another operation"),
+        (shop("{operation}").replace("name = 'B',", "name = 'B', runs = 16,"), "too many runs"),
         (
             SHOP.replace("KEY", "keys = ['stock', '{stock}']")
                 .replacen("'lock'", "'lock stock'", 1)

@@ -234,7 +234,8 @@ fn random_step(random: &mut Random) -> ClientStep {
     let (span, amount) = (random.span(), Some(random.signed()));
     random.pick(&[
         ClientStep::Lock { slot, ttl: Some(span), cancel: None },
-        ClientStep::Unlock { slot, cancel: Some(span) },
+        ClientStep::Unlock { slot, cancel: Some(span), on: locklab_core::history::UnlockOn::Success },
+        ClientStep::Call(span),
         ClientStep::Extend { slot, ttl: None },
         ClientStep::Check { slot },
         ClientStep::Read { cell, for_update: true },
@@ -243,7 +244,7 @@ fn random_step(random: &mut Random) -> ClientStep {
         ClientStep::Insert { cell, options: UpdateOptions::NONE, is_checked: false },
         ClientStep::Claim { cell },
         ClientStep::Work(span),
-        ClientStep::Call,
+        ClientStep::CALL,
         ClientStep::Begin,
         ClientStep::Commit,
     ])

@@ -199,6 +199,7 @@ fn request(spec: &CellSpec, action: &Action, known: Option<&KnownCell>) -> Resou
         for_update: false,
         in_transaction: false,
         work: None,
+        call_time: Default::default(),
     }
 }
 

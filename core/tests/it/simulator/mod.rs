@@ -2,6 +2,7 @@
 
 mod applications;
 mod dependency_faults;
+mod errors;
 mod fail_open;
 mod ineffective_faults;
 mod long_waits;

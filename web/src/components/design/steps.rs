@@ -1,6 +1,6 @@
 //! The form's lists of steps, with the controls that add, remove and exchange them.
 
-use locklab_core::history::ClientStep;
+use locklab_core::history::{ClientStep, UnlockOn};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::scenario::{ClientSettings, Scenario, step_names};
 use locklab_core::tr;
@@ -112,11 +112,13 @@ fn label(step: ClientStep, client: &ClientSettings, scenario: &Scenario) -> Opti
             _ => tr!("Set the status to {state}", state),
         });
     }
-    let is_call_the_job = data.kind.has_shared_runs() && client.steps.contains(&ClientStep::Call);
+    let is_call_the_job = data.kind.has_shared_runs() && client.has_call();
     Some(match step {
         ClientStep::Work(_) => tr!("Do the work"),
         ClientStep::Lock { ttl: None, cancel: None, .. } => tr!("Take the lock"),
-        ClientStep::Unlock { cancel: None, .. } => tr!("Release the lock"),
+        ClientStep::Unlock { cancel: None, on: UnlockOn::Always, .. } => tr!("Release the lock"),
+        ClientStep::Unlock { cancel: None, on: UnlockOn::Success, .. } => tr!("Release the lock, unless a step failed"),
+        ClientStep::Unlock { cancel: None, on: UnlockOn::Error, .. } => tr!("Release the lock only if a step failed"),
         ClientStep::Read { for_update: true, .. } => Text::same("SELECT … FOR UPDATE"),
         ClientStep::Read { .. } if data.kind.is_filled_on_miss() => tr!("Read the cache; return on a hit"),
         ClientStep::Read { .. } if data.kind.inserts_rows() => tr!("Count the existing rows"),
@@ -129,7 +131,7 @@ fn label(step: ClientStep, client: &ClientSettings, scenario: &Scenario) -> Opti
         ClientStep::Atomic { .. } => tr!("Update atomically"),
         ClientStep::Insert { is_checked: false, .. } => tr!("Insert a row"),
         ClientStep::Claim { .. } => tr!("Claim the job"),
-        ClientStep::Call => tr!("Call an outside service"),
+        ClientStep::CALL => tr!("Call an outside service"),
         ClientStep::Begin => tr!("Begin the transaction"),
         ClientStep::Commit => tr!("Commit"),
         _ => return None,

@@ -1,6 +1,6 @@
 //! A client's steps in the pseudocode of the story and the levels, such as `n = read_stock()`.
 
-use locklab_core::history::{ClientStep, Phase, UpdateRule};
+use locklab_core::history::{ClientStep, Phase, UnlockOn, UpdateRule};
 use locklab_core::scenario::ClientSettings;
 use locklab_core::time::Span;
 
@@ -24,13 +24,19 @@ pub(super) fn statement(loaded: &LoadedRun, client: &ClientSettings, step: Clien
     match step {
         ClientStep::Lock { .. } if header.checks_tokens() => format!("t = lock({key}{lease}){watchdog}"),
         ClientStep::Lock { .. } => commands(Phase::Acquire).unwrap_or(format!("lock({key}{lease})")) + watchdog,
-        ClientStep::Unlock { .. } => {
-            commands(Phase::Release).unwrap_or(format!("unlock({})", if checks_owner { "my_id" } else { key }))
+        ClientStep::Unlock { on, .. } => {
+            let unlock =
+                commands(Phase::Release).unwrap_or(format!("unlock({})", if checks_owner { "my_id" } else { key }));
+            match on {
+                UnlockOn::Always => unlock,
+                UnlockOn::Success => format!("if no error: {unlock}"),
+                UnlockOn::Error => format!("on error: {unlock}"),
+            }
         }
         ClientStep::Extend { .. } => format!("extend_lock({key}{lease})"),
         ClientStep::Check { .. } => format!("if not still_mine({key}): stop"),
         ClientStep::Work(time) => format!("work({time})"),
-        ClientStep::Call => "call_third_party()".to_owned(),
+        ClientStep::Call(_) => "call_third_party()".to_owned(),
         ClientStep::Begin => "BEGIN".to_owned(),
         ClientStep::Commit => "COMMIT".to_owned(),
         ClientStep::Read { .. }

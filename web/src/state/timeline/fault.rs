@@ -106,6 +106,7 @@ fn fault_name(kind: &FaultKind, scenario: &Scenario) -> Text {
         FaultType::Pause => tr!("{name}'s pause", name),
         FaultType::Crash if kind.duration().is_some() => tr!("{name}'s restart", name),
         FaultType::Crash => tr!("{name}'s crash", name),
+        FaultType::Error => tr!("{name}'s error", name),
         FaultType::Failover | FaultType::Promote => tr!("failover to {name}", name),
         FaultType::Partition => tr!("{name} cut off from {peer}", name, peer = names[1]),
         FaultType::Reset => tr!("{name}'s connection reset", name),

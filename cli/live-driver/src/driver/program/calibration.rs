@@ -132,8 +132,11 @@ impl Calibration {
 pub fn can_skip_release(scenario: &Scenario, run: impl Fn(&Scenario) -> Result<LiveRun, LiveError>) -> bool {
     let [mut probe, ..] = scenarios(scenario);
     // The release is cancelled before it is sent.
-    probe.clients[0].steps =
-        vec![ClientStep::lock(0), ClientStep::Unlock { slot: 0, cancel: Some(Span::ZERO) }, ClientStep::lock(0)];
+    probe.clients[0].steps = vec![
+        ClientStep::lock(0),
+        ClientStep::Unlock { slot: 0, cancel: Some(Span::ZERO), on: locklab_core::history::UnlockOn::Always },
+        ClientStep::lock(0),
+    ];
     probe.clients[0].wait = Some(Span::ZERO);
     let shows_release = |kind: &EventKind| {
         matches!(kind, EventKind::Key { record: None, by: Some(_), .. } | EventKind::Sent { phase: Phase::Release, .. })

@@ -69,14 +69,14 @@ fn unsupported_feature(scenario: &Scenario, plan: &Plan, calls: OptionalCalls) -
 
 /// Returns whether a client locks again before it has unlocked.
 fn is_nested(steps: &[ClientStep]) -> bool {
-    let calls = steps.iter().filter(|step| matches!(step, ClientStep::Lock { .. } | ClientStep::Unlock { .. }));
+    let calls = steps.iter().filter(|step| step.is_lock_or_unlock());
     calls.clone().zip(calls.skip(1)).any(|pair| matches!(pair, (ClientStep::Lock { .. }, ClientStep::Lock { .. })))
 }
 
 /// Returns a time by which all clients could have worked one after another, all faults have ended and
 /// [`simulator::idle_limit`] has passed. A program can wait forever, and only this limit ends such a run.
 fn default_time_limit(plan: &Plan) -> Time {
-    let work_micros = |step: &ClientStep| if let ClientStep::Work(span) = step { span.micros() } else { 0 };
+    let work_micros = |step: &ClientStep| step.duration().micros();
     // A client performs its steps `runs` times. One round lasts as long as its work, but at least the interval `every`.
     let client_micros = plan.clients.iter().map(|client| {
         let round = client.worker.steps.iter().map(work_micros).sum::<u64>().max(client.worker.every.micros());

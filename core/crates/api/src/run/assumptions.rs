@@ -29,7 +29,8 @@ pub(super) fn relied_on(scenario: &Scenario, lock: &LockSpec, history: &History,
     let reacts_by_default = |key: &str| {
         let mut reactions = history.events.iter().filter_map(|event| reaction(&event.kind));
         reactions.any(|(worker, own)| {
-            own == key && !stated.client_has(scenario.standby_for(worker.0.into()).unwrap_or(worker), key)
+            let states = |key| stated.client_has(scenario.standby_for(worker.0.into()).unwrap_or(worker), key);
+            own == key && !states(key) && !(key == "on_acquire_failure" && states("on_acquire_error"))
         })
     };
 
@@ -45,9 +46,7 @@ pub(super) fn relied_on(scenario: &Scenario, lock: &LockSpec, history: &History,
     add("keep_alive", loses_session && !stated.contains("servers", "keep_alive"), notices);
     add("fence_reads", fences_reads, tr!("reads also check and record the token"));
     for key in ["on_acquire_failure", "on_resource_timeout"] {
-        let has_own_key =
-            key == "on_acquire_failure" && scenario.clients.iter().any(|it| it.on_acquire_error.is_some());
-        add(key, reacts_by_default(key) && !has_own_key, tr!("a client stops at an error"));
+        add(key, reacts_by_default(key), tr!("a client stops at an error"));
     }
     let goes_on = scenario.clients.iter().any(|client| client.steps.iter().filter(|it| it.is_effect()).count() > 1);
     let stops = tr!("a client stops if its update is rejected");

@@ -61,6 +61,7 @@ fn records(event: &FaultEvent, kind: &FaultKind) -> bool {
         (FaultEvent::RenewalStarved { .. }, FaultKind::StarveRenewal { .. })
         | (FaultEvent::Partitioned { .. }, FaultKind::Partition { .. } | FaultKind::SilentPartition { .. })
         | (FaultEvent::Crashed { .. }, FaultKind::Crash { .. })
+        | (FaultEvent::StepFailed { .. }, FaultKind::Error { .. })
         | (FaultEvent::Down { .. } | FaultEvent::Up { .. }, FaultKind::Down { .. })
         | (FaultEvent::Promoted { .. }, FaultKind::Failover { .. } | FaultKind::Promote { .. })
         | (FaultEvent::ClockDrifted { .. }, FaultKind::ClockDrift { .. })
@@ -123,6 +124,7 @@ fn clause(kind: &FaultKind, name: &[Text], header: &Header) -> Text {
         FaultKind::Pause { duration: None, .. } => tr!("{name} was paused indefinitely", name),
         FaultKind::Pause { .. } => tr!("{name} was paused{lasting}", name, lasting),
         FaultKind::Crash { .. } => tr!("{name} crashed", name),
+        FaultKind::Error { .. } => tr!("{name} got an error", name),
         FaultKind::Down { restart: Some(_), data_kept: Some(false), .. } => tr!("{name} restarted with no data", name),
         FaultKind::Down { restart: Some(Span::ZERO), .. } => tr!("{name} restarted", name),
         FaultKind::Down { .. } => tr!("{name} went down{lasting}", name, lasting),

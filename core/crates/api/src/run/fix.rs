@@ -216,6 +216,9 @@ fn describe_result(harm: Harm, design: &Design, run: &TrialRun) -> Text {
     if let Some(name) = rejected_client(run).filter(|_| harm.is_damage()) {
         return tr!("{name}'s late write is then rejected, and {name}'s request fails.", name);
     }
+    if run.report.is_untested() && run.has_only_acquire_errors() {
+        return tr!("Every request of this run then fails, and changes nothing.");
+    }
     if harm == Harm::MissedRun && run.report.misses_only_starts() {
         return tr!("The same run then misses only the runs that no client is there to start.");
     }

@@ -105,6 +105,9 @@ impl ActivityTracker {
         match *event {
             ClientEvent::Lock { lock, event: LockEvent::Acquiring } => progress.wanted = Some(lock),
             ClientEvent::Step { step: ClientStep::Work(length) } => *progress = ClientProgress::until(now + length),
+            ClientEvent::Step { step: ClientStep::Call(length) } if length > Span::ZERO => {
+                *progress = ClientProgress::until(now + length)
+            }
             // These also come from a client that only renews, loses its lock, or tries the same thing again.
             ClientEvent::Lock { .. }
             | ClientEvent::Step { .. }

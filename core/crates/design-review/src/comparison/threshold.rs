@@ -29,7 +29,7 @@ pub(super) fn threshold(design: &Design, test_bed: &TestBed, mode: FailureMode) 
         // A client that times out moves on, and its write can then land at any time. A safe delay therefore ends
         // before the timeout, with time for the round trip and one to spare.
         Some(FaultType::Delay) => {
-            let timeout = design.scenario.lock.data_timeout().or(test_bed.assumed_timeout())?;
+            let timeout = design.scenario.lock.data_timeout(design.longest_call()).or(test_bed.assumed_timeout())?;
             (timeout - ROUND_TRIP - ROUND_TRIP).rounded_down().min(margins.longest_pause)
         }
         Some(FaultType::Clock) if mode == FailureMode::ClockClient => margins.client_clock_jump?,

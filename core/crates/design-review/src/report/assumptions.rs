@@ -82,7 +82,7 @@ fn of_requests(design: &Design) -> Vec<Text> {
     let has_unique_key =
         design.protections().into_iter().any(|it| Protection::guard(it).rejects() == Rejects::RepeatedKeys);
     let stores_keys = has_unique_key || design.has_claim() || scenario.resources.iter().any(|it| it.idempotency_key);
-    let has_call_key = scenario.third_party.idempotency_key && scenario.has_step(ClientStep::Call);
+    let has_call_key = scenario.third_party.idempotency_key && scenario.has_call();
     if stores_keys || has_call_key {
         clauses.push(tr!("a request keeps its id when it is retried"));
     }

@@ -2,9 +2,9 @@
 
 use locklab_application::Reaction;
 use locklab_edits::Design;
+use locklab_history::Header;
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
-use locklab_history::{ClientStep, Header};
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
 use locklab_scenario::{DuplicateCost, FailoverMode, Persistence, ResourceStore, StatedKeys, Topology, step_names};
@@ -30,7 +30,7 @@ pub(super) fn describe(test_bed: &TestBed, header: &Header, faults: &[Text], sta
     parts.push((tr!("Clients"), describer.clients()));
     let scenario = &test_bed.design.scenario;
     parts.extend((0..scenario.resources.len()).map(|index| (tr!("Data"), describer.data(index))));
-    if scenario.has_step(ClientStep::Call) {
+    if scenario.has_call() {
         parts.push((tr!("Calls"), describer.calls()));
     }
     let faults = if faults.is_empty() { tr!("none stated") } else { list(faults.to_vec()) };

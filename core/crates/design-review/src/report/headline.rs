@@ -2,7 +2,7 @@
 
 use locklab_compare::FailureMode;
 use locklab_edits::Design;
-use locklab_history::{ClientStep, ResourceKind};
+use locklab_history::ResourceKind;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::DuplicateCost;
 use locklab_simulator::Plan;
@@ -63,7 +63,7 @@ pub(super) fn safety(review: &Review, assessment: &Assessment) -> Text {
         tr!("the work is done once unless something fails, and {faults} does damage", faults)
     } else if design.any_kind(ResourceKind::forbids_overlap) {
         tr!("{faults} makes two runs overlap", faults)
-    } else if design.scenario.has_step(ClientStep::Call) && !assessment.lacks_test_of_repeat() {
+    } else if design.scenario.has_call() && !assessment.lacks_test_of_repeat() {
         tr!("{faults} damages the data or makes the third party act twice", faults)
     } else if design.any_kind(ResourceKind::is_timed_job) {
         tr!("{faults} makes the job run twice", faults)

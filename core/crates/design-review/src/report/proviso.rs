@@ -90,7 +90,7 @@ fn read_before_atomic_update(assessment: &Assessment) -> Option<Proviso> {
         let (name, resource) = scenario.cell(read.cell(own)?)?;
         let is_atomic = matches!(later.iter().find(|it| it.cell(own) == read.cell(own))?, ClientStep::Atomic { .. });
         let may_use_value =
-            |it: &ClientStep| matches!(it, ClientStep::Call | ClientStep::Insert { .. } | ClientStep::Write { .. });
+            |it: &ClientStep| matches!(it, ClientStep::Call(_) | ClientStep::Insert { .. } | ClientStep::Write { .. });
         (is_atomic && later.iter().any(may_use_value) && is_value(resource)).then_some(name)
     })?;
     Some(Proviso {

@@ -6,7 +6,6 @@ use locklab_edits::fix::{Caveat, Problem, Symptom, TrialRun, find_for_run};
 use locklab_edits::role::roles;
 use locklab_edits::wording::{instructions, missed_run};
 use locklab_edits::{Design, Edit, LockRepair, MisplacedStep};
-use locklab_history::ClientStep;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::ResourceStore;
@@ -127,7 +126,7 @@ pub(super) fn not_modelled(assessment: &Assessment) -> Vec<Text> {
     if design.updated_resources().iter().any(|it| it.stored_in == ResourceStore::Separate && it.kind.has_data()) {
         limits.push(tr!("a failure of the data store"));
     }
-    limits.extend(design.scenario.has_step(ClientStep::Call).then(|| tr!("a call that the third party declines")));
+    limits.extend(design.scenario.has_call().then(|| tr!("a call that the third party declines")));
     if design.scenario.clients.iter().any(|client| client.runs > 1) {
         limits.push(tr!("repeated runs, except in your scenario as written"));
     }

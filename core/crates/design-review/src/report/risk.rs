@@ -64,6 +64,7 @@ pub(crate) fn stated_faults(scenario: &Scenario, design: &Design) -> Text {
             FaultKind::Pause { duration: Some(length), .. } => tr!("a pause of {length}", length),
             FaultKind::Pause { duration: None, .. } => like(FailureMode::PauseWork),
             FaultKind::Crash { .. } => like(FailureMode::CrashHolding),
+            FaultKind::Error { .. } => like(FailureMode::Error),
             FaultKind::Down { .. } => like(FailureMode::CrashServer),
             FaultKind::Failover { .. } | FaultKind::Promote { .. } => like(FailureMode::Failover),
             FaultKind::Partition { .. } | FaultKind::SilentPartition { .. } => tr!("a network partition"),
@@ -146,6 +147,10 @@ fn fault_name(modes: &[FailureMode], design: &Design) -> Text {
     match (Family::of(modes[0]), modes) {
         (Family::Pause, _) => tr!("a long pause"),
         (Family::Crash, _) => tr!("a client crash"),
+        (Family::Error, _) => tr!("an error in a step"),
+        (Family::Dependency, [FailureMode::StoreOutage]) => tr!("an outage of the data store"),
+        (Family::Dependency, [FailureMode::ThirdPartyOutage]) => tr!("an outage of the third party"),
+        (Family::Dependency, _) => tr!("an outage of the data store or the third party"),
         (Family::Hang, _) => tr!("a hung task"),
         (Family::Failover, _) => tr!("a failover"),
         (Family::Server, [CrashDataLoss]) => tr!("data loss in {server}", server),

@@ -3,11 +3,11 @@
 //! They would make every run and every search larger, so a test gets them only if it needs them. The run with them then
 //! takes the place of the one without.
 
-use locklab_compare::sweep::RunOutcome;
-use locklab_history::ClientStep;
+use locklab_compare::sweep::{FAULTY_CLIENT, RunOutcome};
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
-use locklab_scenario::{ClientSettings, Scenario};
+use locklab_history::{ClientStep, Machine};
+use locklab_scenario::{ClientSettings, Fault, FaultKind, Scenario};
 
 use super::rival::{Pairing, has_one_operation};
 
@@ -62,9 +62,25 @@ impl Hosts {
             let ClientSettings { starts, steps, .. } = scenario.clients.get(*index)?.clone();
             Some(ClientSettings { starts: starts + Span(1), steps, ..host.clone() })
         }));
-        scenario.clients.extend(hosts);
+        let outages = outages(&scenario);
+        for host in hosts {
+            let id = ClientId(scenario.clients.len() as u16);
+            if host.process.is_none() || scenario.clients.iter().all(|other| other.process != host.process) {
+                scenario.faults.extend(outages.iter().map(|it| Fault { kind: it.kind.with_client(id), ..it.clone() }));
+            }
+            scenario.clients.push(host);
+        }
         scenario
     }
+}
+
+/// Returns the first client's part in each outage of a dependency. No further host is spared from that.
+fn outages(scenario: &Scenario) -> Vec<Fault> {
+    let is_outage = |fault: &&Fault| match fault.kind {
+        FaultKind::Partition { from, to, .. } => from == Machine::Client(FAULTY_CLIENT) && to.is_dependency(),
+        _ => false,
+    };
+    scenario.faults.iter().filter(is_outage).cloned().collect()
 }
 
 /// Of the other clients that run the same code for the same job, returns the one that is likeliest to take it over.

@@ -131,6 +131,8 @@ pub const STOP_IF_LOST: Change = Change::new(msg!("stopping when the lock is los
 
 // Its use.
 pub const UNLOCK: Change = Change::new(msg!("unlock in `finally`"), |_| Some(Edit::Unlock));
+pub const UNLOCK_ON_ERROR: Change =
+    Change::new(msg!("delete the marker after an error"), |_| Some(Edit::UnlockOnError));
 pub const UNLOCK_IF_HELD: Change = Change::new(msg!("unlock only if held"), |_| Some(Edit::UnlockOnlyIfHeld));
 pub const EXCLUSIVE: Change = Change::new(msg!("exclusive mode"), |_| Some(Edit::Exclusive));
 pub const BEGIN_INSIDE: Change = Change::new(msg!("begin inside"), |_| Some(Edit::MoveInside(MisplacedStep::Begin)));

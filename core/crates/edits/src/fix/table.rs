@@ -27,7 +27,7 @@ pub static TABLE: &[Row] = &[
     row(LateRenewal, Any, &[Cure(&[RENEW_SOONER, TIMEOUT]), AsFor(LostLease)]),
     row(NoTimeout, Work, &[AsFor(LateRenewal)]),
     row(NoTimeout, Any, &[AsFor(LostLease), Cure(&[TIMEOUT])]),
-    row(NoUnlock, Any, &[Cure(&[UNLOCK])]),
+    row(NoUnlock, Any, &[Cure(&[UNLOCK]), Cure(&[UNLOCK_ON_ERROR])]),
     row(UnlockWithoutLock, Any, &[Cure(&[UNLOCK_IF_HELD]), AsFor(LockDefect)]),
     row(SharedMode, Any, &[Cure(&[EXCLUSIVE]), AsFor(LostLease)]),
     row(HungHolder, Any, &[Cure(&[LIMIT_RENEWALS])]),

@@ -96,12 +96,13 @@ fn is_judged(design: &Design, before: &TrialRun, after: &TrialRun) -> bool {
         matches!(design.scenario.faults[*index].kind, FaultKind::Operator { .. } | FaultKind::Evict { .. })
     };
     let has_doubt = |TrialRun { report, .. }: &TrialRun| {
-        // A run in which nothing could go wrong is what a remedy may lead to, as long as the work is done.
+        // A run in which nothing could go wrong is what a remedy may lead to, as long as the work is done, or the lock
+        // was not to be had anyway.
         let has_done_nothing = report.accounting.operations.iter().all(|it| it.completion != Completion::Complete);
         report.is_undecided()
             || report.caveat.is_some()
             || report.pending_effect
-            || (report.is_untested() && has_done_nothing)
+            || (report.is_untested() && has_done_nothing && !before.has_only_acquire_errors())
     };
     missed.iter().all(is_removal)
         && design.dropped_faults().is_empty()

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use locklab_checker::Report;
 use locklab_explain::Blame;
 use locklab_history::choices::Choices;
-use locklab_history::{AdaptedFaults, EventKind, History};
+use locklab_history::{AdaptedFaults, ClientEvent, EventKind, History, LockEvent};
 use locklab_i18n::Text;
 use locklab_scenario::{Adaptation, Scenario};
 use locklab_simulator::Plan;
@@ -52,6 +52,19 @@ impl TrialRun {
     pub fn blames(&self) -> Vec<Blame> {
         let has_failed = self.report.run_verdict.is_failure();
         if has_failed { locklab_explain::blames(&self.history, &self.report) } else { Vec::new() }
+    }
+
+    /// Returns whether clients have asked for the lock, and each time got an error or no answer.
+    pub fn has_only_acquire_errors(&self) -> bool {
+        let mut results = self.history.events.iter().filter_map(|event| match &event.kind {
+            EventKind::Client { event: ClientEvent::Lock { event, .. }, .. } => match event {
+                LockEvent::AcquireFailed { reason } => Some(!reason.is_refusal()),
+                LockEvent::Acquired { .. } => Some(false),
+                _ => None,
+            },
+            _ => None,
+        });
+        results.next() == Some(true) && results.all(|is_error| is_error)
     }
 
     pub(super) fn has_fault(&self) -> bool {

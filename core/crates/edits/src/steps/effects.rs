@@ -70,9 +70,9 @@ pub(crate) fn retry_rejected_writes(client: &mut ClientSettings, scenario: &Scen
 /// `read, write, 1s, call` becomes `read, 1s, call, write`.
 pub(crate) fn call_first(steps: &mut [ClientStep]) {
     let Some(first) = steps.iter().position(stores_result) else { return };
-    let Some(last) = steps.iter().rposition(|step| *step == ClientStep::Call) else { return };
+    let Some(last) = steps.iter().rposition(|step| step.is_call()) else { return };
     if first < last {
-        steps[first..=last].sort_by_key(|step| !matches!(step, ClientStep::Call | ClientStep::Work(_)));
+        steps[first..=last].sort_by_key(|step| !matches!(step, ClientStep::Call(_) | ClientStep::Work(_)));
     }
 }
 
@@ -93,7 +93,7 @@ pub(crate) fn call_last(client: &mut ClientSettings, scenario: &Scenario) {
         return;
     };
     for index in (0..last).rev() {
-        if steps[index] == ClientStep::Call {
+        if steps[index].is_call() {
             steps[index..=last].rotate_left(1);
         }
     }

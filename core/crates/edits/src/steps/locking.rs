@@ -1,7 +1,7 @@
 //! Changes which locks a client takes, and in which order.
 
 use locklab_history::wire::LockId;
-use locklab_history::{ClientStep, Mode};
+use locklab_history::{ClientStep, Mode, UnlockOn};
 use locklab_scenario::{ClientSettings, Scenario};
 
 use super::queries::{acquired_key, filled_cache, held_before, is_lock, is_plain_write};
@@ -43,8 +43,27 @@ pub(crate) fn enclose_in_lock(client: &mut ClientSettings, scenario: &Scenario) 
 ///
 /// `lock a, lock b, write` becomes `lock a, lock b, write, unlock b, unlock a`.
 pub(crate) fn add_unlocks(client: &mut ClientSettings) {
+    unlock_at_end(client, UnlockOn::Always);
+}
+
+/// Like [`add_unlocks`], but only after an error.
+pub(crate) fn add_unlocks_on_error(client: &mut ClientSettings) {
+    unlock_at_end(client, UnlockOn::Error);
+}
+
+fn unlock_at_end(client: &mut ClientSettings, on: UnlockOn) {
+    client.steps.retain(|step| !matches!(step, ClientStep::Unlock { on: UnlockOn::Error, .. }));
     for (lock, _) in held_before(client, client.steps.len()).into_iter().rev() {
-        client.steps.extend(client.steps[lock].slot().map(ClientStep::unlock));
+        client.steps.extend(client.steps[lock].slot().map(|slot| ClientStep::Unlock { slot, cancel: None, on }));
+    }
+}
+
+/// Makes each `unlock on=success` run after an error too.
+pub(crate) fn move_unlocks_to_finally(client: &mut ClientSettings) {
+    for step in &mut client.steps {
+        if let ClientStep::Unlock { on: on @ UnlockOn::Success, .. } = step {
+            *on = UnlockOn::Always;
+        }
     }
 }
 

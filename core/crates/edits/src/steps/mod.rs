@@ -8,7 +8,10 @@ mod effects;
 pub(crate) use effects::{add_transaction, call_first, call_last, read_for_update, retry_rejected_writes};
 
 mod locking;
-pub(crate) use locking::{add_unlocks, enclose_in_lock, lock_exclusively, order_locks, share_lock, skip_nested_locks};
+pub(crate) use locking::{
+    add_unlocks, add_unlocks_on_error, enclose_in_lock, lock_exclusively, move_unlocks_to_finally, order_locks,
+    share_lock, skip_nested_locks,
+};
 
 mod queries;
 pub(crate) use queries::{

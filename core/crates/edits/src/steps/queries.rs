@@ -1,12 +1,12 @@
 //! Questions about a client's steps.
 
 use locklab_history::wire::LockId;
-use locklab_history::{CellId, ClientStep};
+use locklab_history::{CellId, ClientStep, Ending};
 use locklab_scenario::{ClientSettings, ResourceStore, Scenario};
 
-/// Returns whether this is an `unlock` step.
+/// Returns whether this is an `unlock` step that runs if nothing fails.
 pub fn is_unlock(step: &ClientStep) -> bool {
-    matches!(step, ClientStep::Unlock { .. })
+    step.unlocks_after(Ending::Normal)
 }
 
 pub(crate) fn is_lock(step: &ClientStep) -> bool {

@@ -55,7 +55,7 @@ pub(crate) fn claim_first(client: &mut ClientSettings, job: CellId, scenario: &S
     let steps = &mut client.steps;
     if let Some(last_work) = steps.iter().rposition(|step| is_timed && matches!(step, ClientStep::Work(_))) {
         steps.insert(last_work + 1, ClientStep::Write { cell, options: UpdateOptions::NONE });
-    } else if !steps.contains(&ClientStep::Call) || steps.iter().any(is_claim) {
+    } else if !steps.iter().any(|step| step.is_call()) || steps.iter().any(is_claim) {
         return;
     }
     let before_effects = steps.iter().take_while(|step| !step.is_effect()).count();

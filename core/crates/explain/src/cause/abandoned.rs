@@ -147,6 +147,14 @@ fn departure(trace: &Trace, lease: &Lease) -> Departure {
             EventKind::Client { client, event: ClientEvent::Left { lock, reason, .. } }
                 if client == lease.holder && lock == requested && reason != LeaveReason::Crashed =>
             {
+                let error = trace.crash_or_error(client, start..position);
+                if reason == LeaveReason::Aborted && error.is_some() {
+                    let clause = Statement::new(
+                        tr!("{name} did not unlock after its error at {at}", name, at),
+                        tr!("{name} did not unlock after its error", name),
+                    );
+                    return Departure { kind: CauseKind::NoUnlock, clause: clause.naming(error) };
+                }
                 if reason == LeaveReason::Aborted {
                     let clause = Statement::new(
                         tr!("{name} ended its work at {at} without unlocking", name, at),

@@ -48,7 +48,8 @@ pub fn explain<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<TracedCau
             tr!("The operation stopped halfway, because {reason}.", reason),
         )
     };
-    let mut cause = CauseKind::HalfDone.at(position, claim).naming(trace.crash(client, position..position + 1));
+    let mut cause =
+        CauseKind::HalfDone.at(position, claim).naming(trace.crash_or_error(client, position..position + 1));
     if last.effect.access == Access::Claim {
         cause = cause.because(Cause::AbandonedClaim);
     } else if last_redelivery(trace, client, missing.operation, position).is_some_and(|last| is_locked_out(trace, last))
@@ -58,12 +59,13 @@ pub fn explain<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<TracedCau
     Some(later_deliveries(trace, client, missing.operation, position).into_iter().fold(cause, TracedCause::adding))
 }
 
-/// Returns whether the delivery that a worker began at `start` failed at a lease whose holder had crashed.
+/// Returns whether the delivery that a worker began at `start` failed at a lease whose holder had crashed, or had
+/// got an error.
 fn is_locked_out(trace: &Trace, (worker, start): (ClientId, usize)) -> bool {
     trace.operations.iter().filter(|it| it.client == worker && it.start > start && it.end != NEVER).any(|acquire| {
         let mut leases = trace.leases.during(acquire.lock, acquire.end..acquire.end + 1);
         matches!(acquire.result, Some(LockEvent::AcquireFailed { .. }))
-            && leases.any(|lease| trace.has_crashed(lease.holder, lease.start..acquire.end))
+            && leases.any(|lease| trace.crash_or_error(lease.holder, lease.start..acquire.end).is_some())
     })
 }
 
@@ -113,7 +115,7 @@ pub fn explain_refused_call<'a>(trace: &Trace<'a>, violation: &Violation) -> Opt
     Some(match interruption {
         Some((at, stop)) => {
             let claim = tr!("{name} made the call first, and got no further, because {reason}.", name, reason = stop);
-            let cause = CauseKind::EarlyCall.at(position, claim).naming(trace.crash(client, at..at + 1));
+            let cause = CauseKind::EarlyCall.at(position, claim).naming(trace.crash_or_error(client, at..at + 1));
             cause.adding(tr!("When the request came again, {reason}.", reason))
         }
         None => {
@@ -131,7 +133,7 @@ pub fn explain_excess_calls<'a>(trace: &Trace<'a>, excess: &ExcessCalls) -> Opti
     let call = accepted(excess.calls.iter().find(|id| id.operation == excess.missing.operation)?)?;
     let (name, cell) = (trace.name(call.effect.client), trace.header.cell_name(excess.cell));
     let obstacle = find_obstacle(trace, call, excess.missing);
-    let crash = obstacle.as_ref().and_then(|(at, _)| trace.crash(call.effect.client, *at..at + 1));
+    let crash = obstacle.as_ref().and_then(|(at, _)| trace.crash_or_error(call.effect.client, *at..at + 1));
     let claim = match (outcomes(trace, excess.missing).last(), obstacle) {
         (Some((_, Outcome::Accepted(_))), _) => {
             let claim = tr!("{name} made the call, but its update of {cell} was lost.", name, cell);
@@ -165,7 +167,11 @@ pub fn unrecorded<'a>(trace: &Trace<'a>, first: Request, repeat: Request) -> Opt
         before_look.find_map(|(position, kind)| Some((position, describe_obstacle(trace, client, kind)?)))?;
     let claim =
         tr!("{name} did the job, but it was not recorded, because {reason}.", name = trace.name(client), reason);
-    Some(CauseKind::RepeatedRequest.at(repeat.position, claim).naming(trace.crash(client, position..position + 1)))
+    Some(
+        CauseKind::RepeatedRequest
+            .at(repeat.position, claim)
+            .naming(trace.crash_or_error(client, position..position + 1)),
+    )
 }
 
 /// Finds what ended the delivery with the operation's `last` effect.
@@ -210,6 +216,9 @@ pub fn describe_obstacle(trace: &Trace, owner: ClientId, kind: &EventKind) -> Op
     let name = trace.name(owner);
     match kind {
         EventKind::Fault(FaultEvent::Crashed { client }) if *client == owner => Some(tr!("{name} crashed", name)),
+        EventKind::Fault(FaultEvent::StepFailed { client }) if *client == owner => {
+            Some(tr!("{name} got an error", name))
+        }
         EventKind::Effect(effect) if effect.client == owner => describe_refusal(trace, effect),
         EventKind::Client { client, event } if *client == owner => match event {
             ClientEvent::Refused { cell } => Some(was_refused(trace, owner, *cell)),

@@ -152,10 +152,11 @@ impl<'a> Analysis<'_, 'a> {
         let (stop, position, client) = stops.into_iter().min()?;
         let verb = match stop {
             Stop::Crashed => tr!("crashed"),
+            Stop::Failed => tr!("got an error"),
             Stop::Hung => tr!("hung"),
             Stop::GaveUp | Stop::Finished => tr!("stopped"),
         };
-        let fault = matches!(stop, Stop::Crashed | Stop::Hung).then_some(position);
+        let fault = matches!(stop, Stop::Crashed | Stop::Failed | Stop::Hung).then_some(position);
         let cause = if fault.is_some() { Cause::Interrupted } else { Cause::GivesUp };
         Some(gave_up(trace, client, position, &verb).because(cause).naming(fault))
     }
@@ -182,6 +183,7 @@ impl<'a> Analysis<'_, 'a> {
                     continue;
                 }
                 EventKind::Fault(FaultEvent::Crashed { client }) => (Stop::Crashed, client),
+                EventKind::Fault(FaultEvent::StepFailed { client }) => (Stop::Failed, client),
                 EventKind::Fault(FaultEvent::Paused { client, duration: None, .. }) => (Stop::Hung, client),
                 EventKind::Client { client, event: ClientEvent::Finished { done: false } } => (Stop::GaveUp, client),
                 EventKind::Client { client, event: ClientEvent::Finished { done: true } } => (Stop::Finished, client),
@@ -197,6 +199,7 @@ impl<'a> Analysis<'_, 'a> {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Stop {
     Crashed,
+    Failed,
     Hung,
     GaveUp,
     Finished,

@@ -55,6 +55,6 @@ impl<'a> Analysis<'_, 'a> {
         let (position, reason) = events.find_map(|(at, kind)| Some((at, describe_obstacle(trace, worker, kind)?)))?;
         let claim = tr!("The message's last delivery ended without its effect, because {reason}.", reason);
         let cause = CauseKind::GaveUp.at(position, claim).because(Cause::Interrupted);
-        Some(cause.naming(trace.crash(worker, position..position + 1)))
+        Some(cause.naming(trace.crash_or_error(worker, position..position + 1)))
     }
 }

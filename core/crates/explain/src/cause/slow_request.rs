@@ -1,6 +1,7 @@
 //! A request that a slow store or third party carried out after its client had stopped waiting.
 
-use locklab_history::ActiveFault;
+use locklab_history::time::Span;
+use locklab_history::{ActiveFault, ClientEvent};
 use locklab_i18n::tr;
 
 use crate::finding::TracedCause;
@@ -11,7 +12,11 @@ use crate::{CauseKind, names};
 /// Explains a request that was `executed` after its critical section, if its receiver was slow.
 pub fn explain<'a>(trace: &Trace<'a>, request: Request, executed: usize) -> Option<TracedCause<'a>> {
     let receiver = request.effect.access.dependency();
-    if !trace.was_ever(trace.sent(request)?..executed, |faults| faults.contains(ActiveFault::Slow(receiver))) {
+    let sent = trace.sent(request)?;
+    let mut earlier = trace.client_events(request.effect.client, 0..sent).rev();
+    let step = earlier.find_map(|(_, event)| if let ClientEvent::Step { step } = event { Some(step) } else { None });
+    let takes_time = step.is_some_and(|step| step.is_call() && step.duration() > Span::ZERO);
+    if !takes_time && !trace.was_ever(sent..executed, |faults| faults.contains(ActiveFault::Slow(receiver))) {
         return None;
     }
     let claim = Statement::new(

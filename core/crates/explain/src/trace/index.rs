@@ -188,6 +188,12 @@ impl<'a> Trace<'a> {
         Some(self.faults(range).rfind(|fault| *fault.event == FaultEvent::Crashed { client })?.position)
     }
 
+    /// Returns the position of a client's last crash or error within `range`.
+    pub fn crash_or_error(&self, client: ClientId, range: Range<usize>) -> Option<usize> {
+        let stops = [FaultEvent::Crashed { client }, FaultEvent::StepFailed { client }];
+        Some(self.faults(range).rfind(|fault| stops.contains(fault.event))?.position)
+    }
+
     /// Returns where a client was first told within `range` that it had lost a lock.
     pub fn loss_report(&self, client: ClientId, range: Range<usize>) -> Option<usize> {
         self.lock_events(client, range)

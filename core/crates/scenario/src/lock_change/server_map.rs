@@ -104,6 +104,7 @@ impl ServerMap {
         match &mut kind {
             FaultKind::Pause { .. }
             | FaultKind::Crash { .. }
+            | FaultKind::Error { .. }
             | FaultKind::StarveRenewal { .. }
             | FaultKind::Message { .. }
             | FaultKind::Reset { node: None, .. } => {}

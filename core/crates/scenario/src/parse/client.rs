@@ -204,7 +204,7 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
             None => _ = fields.report([rules::key::no_own_cell(&client, context.resources)], diagnostics),
         }
     }
-    fields.report(rules::key::same_in_each_run(&client, keys), diagnostics);
+    fields.report(rules::key::count_in_all_runs(&client, keys), diagnostics);
     fields.report(rules::client::settings(&client, amount.is_some(), context.resources), diagnostics);
     has_valid_steps.then_some(client)
 }

@@ -36,6 +36,15 @@ impl FaultSyntax {
         table.keys().map(|key| key.get_ref().as_ref()).find(|key: &&str| key.replace('-', "_") == own_key)
     }
 
+    /// Returns the type that has the key of this one as an option, as `refuse_writes` has `error`.
+    pub(super) fn shares_key_with(&self) -> Option<&'static FaultSyntax> {
+        SYNTAXES.iter().find(|other| has_key(other.options, self.fault.key()))
+    }
+
+    fn is_type_of(&self, table: &DeTable) -> bool {
+        self.own_key(table).is_some() && self.shares_key_with().is_none_or(|other| other.own_key(table).is_none())
+    }
+
     /// Returns all keys that a table of this type can have, starting with its own.
     pub(super) fn key_names(&self) -> Vec<&'static str> {
         [self.fault.key(), AT.name].into_iter().chain(key_names(self.options)).collect()
@@ -45,6 +54,7 @@ impl FaultSyntax {
 pub(super) const SYNTAXES: &[FaultSyntax] = &[
     FaultSyntax { fault: FaultType::Pause, target: ValueType::String, options: &[FOR, SCOPE], parse: pause },
     FaultSyntax { fault: FaultType::Crash, target: ValueType::String, options: &[RESTART_AFTER, DATA], parse: crash },
+    FaultSyntax { fault: FaultType::Error, target: ValueType::String, options: &[], parse: error },
     FaultSyntax { fault: FaultType::Failover, target: ValueType::String, options: &[AFTER], parse: failover },
     FaultSyntax { fault: FaultType::Promote, target: ValueType::String, options: &[], parse: promote },
     FaultSyntax {
@@ -153,7 +163,7 @@ pub(super) fn fault(
     topology: Option<&Topology>,
     diagnostics: &mut Diagnostics,
 ) -> Vec<Fault> {
-    let matching: Vec<&FaultSyntax> = SYNTAXES.iter().filter(|syntax| syntax.own_key(table).is_some()).collect();
+    let matching: Vec<&FaultSyntax> = SYNTAXES.iter().filter(|syntax| syntax.is_type_of(table)).collect();
     let [syntax] = matching[..] else {
         report_invalid_type(table, at, &matching, diagnostics);
         return Vec::new();
@@ -315,6 +325,10 @@ fn crash(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> 
         diagnostics.add(parser.fields.key_range("data"), tr!("`data` applies only to servers"));
     }
     Some(vec![FaultKind::Crash { client, restart }])
+}
+
+fn error(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
+    Some(vec![FaultKind::Error { client: parser.names.client(input, diagnostics)? }])
 }
 
 fn failover(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {

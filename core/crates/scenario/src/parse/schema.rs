@@ -129,10 +129,21 @@ impl Generator {
             let (name, options) = (syntax.fault.key(), syntax.options);
             let keys = syntax.key_names();
             properties.insert(name.to_owned(), self.described(self.value(&syntax.target), &syntax.fault.description()));
-            properties.extend(self.properties(options));
-            dependencies
-                .insert(name.to_owned(), json!({ "propertyNames": { "enum": keys }, "required": required(options) }));
-            types.push(json!({ "required": [name] }));
+            let mut rules = json!({ "propertyNames": { "enum": keys }, "required": required(options) });
+            let mut selector = json!({ "required": [name] });
+            for (key, option) in self.properties(options) {
+                // An option with the name of a type has its values only beside its own type.
+                match fault::fault_keys().any(|own| own == key) {
+                    true => rules["properties"][key] = option,
+                    false => _ = properties.insert(key, option),
+                }
+            }
+            if let Some(other) = syntax.shares_key_with() {
+                selector["not"] = json!({ "required": [other.fault.key()] });
+                rules = json!({ "anyOf": [selector["not"], rules] });
+            }
+            dependencies.insert(name.to_owned(), rules);
+            types.push(selector);
         }
         properties.extend(self.properties(&[fault::AT]));
         let mut table = object(properties);

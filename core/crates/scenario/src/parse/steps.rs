@@ -4,7 +4,7 @@
 
 use locklab_history::time::{Span, SpanError};
 use locklab_history::wire::LockId;
-use locklab_history::{ClientStep, Mode};
+use locklab_history::{ClientStep, Mode, UnlockOn};
 use locklab_i18n::{Text, nearest, tr};
 
 use super::data_steps::Cells;
@@ -143,7 +143,7 @@ impl Parser<'_> {
             }
             "begin" => ClientStep::Begin,
             "commit" => ClientStep::Commit,
-            "call" => ClientStep::Call,
+            "call" => return call_step(input, argument, diagnostics),
             _ => return work_step(input, diagnostics),
         };
         if argument.is_some() {
@@ -166,7 +166,7 @@ impl Parser<'_> {
     ) -> Option<ClientStep> {
         let is_key =
             |word: &str| self.lock.is_some_and(|lock| lock.settings.keys.iter().any(|key| key.to_string() == word));
-        let own = MODES.map(|(name, _)| name).into_iter().chain(["ttl=", "cancel="]);
+        let own = MODES.map(|(name, _)| name).into_iter().chain(["ttl=", "cancel=", "on="]);
         let standard = |word: &str| {
             let word = template(word, self.cells.resources);
             if is_key(&word) { word } else { option(&word, own.clone()) }
@@ -175,11 +175,13 @@ impl Parser<'_> {
         // A bare duration counts as an option, so that `lock 5s` gets the error that shows `ttl=5s`.
         let is_option = |word: &&str| (word.contains('=') || word.parse::<Span>().is_ok()) && !is_key(word);
         let (options, target): (Vec<&str>, Vec<&str>) = given.iter().map(String::as_str).partition(is_option);
-        let (mut ttl, mut cancel) = (None, None);
+        let (mut ttl, mut cancel, mut on) = (None, None, None);
         for option in options {
             let (name, text) = option.split_once('=').unwrap_or_default();
             let value = SpannedStr { text, at: input.at.clone() };
+            let ending = UnlockOn::NAMED.into_iter().find(|(word, _)| word.eq_ignore_ascii_case(text));
             match (verb, name) {
+                ("unlock", "on") if on.is_none() && ending.is_some() => on = ending.map(|(_, on)| on),
                 ("lock" | "extend", "ttl") if ttl.is_none() => {
                     ttl = Some(span(&value, limits::STEP_TTL.range, diagnostics)?)
                 }
@@ -193,6 +195,8 @@ impl Parser<'_> {
                         "lock ttl=5s cancel=1s",
                         "extend ttl=5s",
                         "unlock cancel=1s",
+                        "unlock on=success",
+                        "unlock on=error",
                     ]));
                     return None;
                 }
@@ -202,7 +206,7 @@ impl Parser<'_> {
         let slot = self.slot(input, Some(target.as_str()).filter(|target| !target.is_empty()), diagnostics)?;
         Some(match verb {
             "lock" => ClientStep::Lock { slot, ttl, cancel },
-            "unlock" => ClientStep::Unlock { slot, cancel },
+            "unlock" => ClientStep::Unlock { slot, cancel, on: on.unwrap_or(UnlockOn::Always) },
             "extend" => ClientStep::Extend { slot, ttl },
             _ => ClientStep::Check { slot },
         })
@@ -263,6 +267,18 @@ fn split_mode(argument: &str) -> (Option<&str>, Option<Mode>) {
         Some((_, mode)) => (rest, Some(*mode)),
         None => (Some(argument), None),
     }
+}
+
+fn call_step(input: &SpannedStr, argument: Option<&str>, diagnostics: &mut Diagnostics) -> Option<ClientStep> {
+    let Some(text) = argument else { return Some(ClientStep::CALL) };
+    if text.starts_with(|first: char| first.is_numeric()) {
+        let time = SpannedStr { text, at: input.at.clone() };
+        return span(&time, limits::WORK.range, diagnostics).map(ClientStep::Call);
+    }
+    diagnostics
+        .add(input.at.clone(), tr!("invalid step \"{given}\"", given = excerpt(input.text)))
+        .hint(tr!("\"call\" takes only a duration, as in \"call 80s\""));
+    None
 }
 
 fn work_step(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<ClientStep> {

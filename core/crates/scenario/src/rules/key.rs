@@ -8,7 +8,7 @@ use locklab_history::wire::hash_tag;
 use locklab_i18n::{Text, did_you_mean, tr};
 use locklab_locks::LookAlike;
 
-use super::limits::{MAX_EXPANDED_KEYS, MAX_KEYS};
+use super::limits::{MAX_EXPANDED_KEYS, MAX_KEYS, MAX_LOCKS};
 use super::name::is_valid_name;
 use crate::config::{Place, Problem, excerpt};
 use crate::resources::cells;
@@ -97,11 +97,13 @@ pub(crate) fn no_own_cell(client: &ClientSettings, resources: &[ResourceSettings
         .hint(tr!("name a cell in the key, as in `{{{name}}}`, or give the client `cell = \"{name}\"`", name))
 }
 
-/// Checks that a client's `keys` stay the same for all of its runs.
-pub(crate) fn same_in_each_run(client: &ClientSettings, keys: &[KeyTemplate]) -> Option<Problem> {
-    (client.runs > 1 && client.keys_in(keys).any(|key| key.has(&Placeholder::Operation))).then(|| {
-        Problem::at_key("runs", tr!("the lock key has `{{operation}}`, but each run is another operation"))
-            .hint(tr!("write a client for each operation; if all runs share the key, remove the placeholder"))
+/// Checks the number of locks of a client whose `keys` may differ in each of its runs.
+pub(crate) fn count_in_all_runs(client: &ClientSettings, keys: &[KeyTemplate]) -> Option<Problem> {
+    let spare = MAX_LOCKS.saturating_sub(client.locks.len());
+    let max = 1 + spare.checked_div(client.slots_per_run(keys).len())?;
+    (client.runs as usize > max).then(|| {
+        Problem::at_key("runs", tr!("too many runs for a lock key with `{{operation}}`, which differs in each run"))
+            .allowed(tr!("at most {max}", max = max.to_string()))
     })
 }
 

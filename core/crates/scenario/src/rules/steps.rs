@@ -1,6 +1,6 @@
 //! The rules of a client's `steps`.
 
-use locklab_history::{CellId, ClientStep};
+use locklab_history::{CellId, ClientStep, UnlockOn};
 use locklab_i18n::{Text, tr};
 
 use super::limits::{MAX_LOCKS, MAX_STEPS};
@@ -36,13 +36,17 @@ pub(crate) fn step(
     resources: &[ResourceSettings],
 ) -> Option<Problem> {
     let problem = match step {
-        ClientStep::Lock { .. } | ClientStep::Work(_) | ClientStep::Call => None,
+        ClientStep::Lock { .. } | ClientStep::Work(_) | ClientStep::Call(_) => None,
         ClientStep::Extend { slot, .. } | ClientStep::Unlock { slot, .. } | ClientStep::Check { slot }
             if is_held(earlier, slot) =>
         {
             None
         }
         ClientStep::Extend { .. } => Some(missing_lock(tr!("\"extend\" without a matching \"lock\""))),
+        ClientStep::Unlock { on, .. } if on != UnlockOn::Always && earlier.iter().any(is_conditional_unlock) => {
+            let problem = Problem::new(tr!("\"unlock\" without a matching \"lock\""));
+            Some(problem.hint(tr!("a plain \"unlock\" runs both after success and after an error")))
+        }
         ClientStep::Unlock { .. } => Some(missing_lock(tr!("\"unlock\" without a matching \"lock\""))),
         ClientStep::Check { .. } => Some(missing_lock(tr!("\"check\" without a matching \"lock\""))),
         ClientStep::Read { .. }
@@ -78,6 +82,10 @@ fn is_held(earlier: &[ClientStep], slot: u8) -> bool {
     let locks = of_slot.clone().filter(|step| matches!(step, ClientStep::Lock { .. })).count();
     let unlocks = of_slot.filter(|step| matches!(step, ClientStep::Unlock { .. })).count();
     locks > unlocks
+}
+
+fn is_conditional_unlock(step: &ClientStep) -> bool {
+    matches!(step, ClientStep::Unlock { on: UnlockOn::Success | UnlockOn::Error, .. })
 }
 
 fn missing_lock(message: Text) -> Problem {

@@ -49,7 +49,7 @@ impl DataStep<'_> {
     }
 
     fn follows_its_call(&self) -> Option<Problem> {
-        (self.step.options().stores_call_result && !self.earlier.contains(&ClientStep::Call)).then(|| {
+        (self.step.options().stores_call_result && !self.earlier.iter().any(|step| step.is_call())).then(|| {
             Problem::new(tr!("the result of a call cannot be stored before that call"))
                 .hint(tr!("put \"call\" before it; to keep others out until then, use \"claim\""))
         })
@@ -156,7 +156,7 @@ impl DataStep<'_> {
         let cache = self.step.cell(self.own);
         let stretches = self.earlier.rsplit(|step| step.is_read() && step.cell(self.own) == cache);
         let mut computes = stretches.map(|steps| {
-            steps.iter().any(|step| matches!(step, ClientStep::Work(_) | ClientStep::Call | ClientStep::Read { .. }))
+            steps.iter().any(|step| matches!(step, ClientStep::Work(_) | ClientStep::Call(_) | ClientStep::Read { .. }))
         });
         computes.next() == Some(false) && computes.any(|does| does)
     }

@@ -147,7 +147,6 @@ impl Scenario {
             }
             section.check(rules::client::settings(client, client.amount != default.amount, &self.resources))?;
             section.check(rules::client::shared_operation(client, &self.clients[..index], &self.resources))?;
-            section.check(rules::key::same_in_each_run(client, &self.lock.keys))?;
             section.check(references::reactions(client))?;
             section.check(client.wait.and_then(|limit| rules::lock::obeys_wait(Some(limit), &[lock])))?;
         }

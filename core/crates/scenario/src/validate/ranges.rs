@@ -1,8 +1,8 @@
 //! Checks each number and duration of a scenario against its [limit](limits), as the parser does when it reads one.
 
 use locklab_checker::Amount;
+use locklab_history::MessageFault;
 use locklab_history::time::{Span, Time};
-use locklab_history::{ClientStep, MessageFault};
 
 use super::error::{InvalidScenario, Section};
 use crate::rules::limits;
@@ -101,9 +101,7 @@ fn check_client(section: Section, client: &ClientSettings) -> Result<(), Invalid
         section.check(limits::DELIVERIES.check(i64::from(redelivery.deliveries)))?;
     }
     for step in &client.steps {
-        if let ClientStep::Work(work) = *step {
-            section.check(limits::WORK.check(work))?;
-        }
+        section.check(limits::WORK.check(step.duration()))?;
         section.check(limits::STEP_TTL.check(step.ttl()))?;
         section.check(limits::STEP_CANCEL.check(step.cancel()))?;
         section.check(limits::AMOUNT.check(step.amount()))?;
@@ -129,6 +127,7 @@ fn check_fault(section: Section, fault: &Fault) -> Result<(), InvalidScenario> {
         FaultKind::Message { .. }
         | FaultKind::Promote { .. }
         | FaultKind::Reset { .. }
+        | FaultKind::Error { .. }
         | FaultKind::Evict { .. }
         | FaultKind::FlushScripts { .. }
         | FaultKind::Operator { .. } => None,

@@ -39,6 +39,7 @@ impl Scenario {
                 section.check(rules::steps::database_for_transaction(&self.resources))?;
             }
             section.check(self.client_ids(client))?;
+            section.check(rules::key::count_in_all_runs(client, &self.lock.keys))?;
             for (position, step) in client.steps.iter().enumerate().filter(|(_, step)| step.is_update()) {
                 section.check(rules::steps::step(&client.steps[..position], *step, client.cell, &self.resources))?;
             }

@@ -52,6 +52,7 @@ pub(super) fn fault(Fault { kind, at }: &Fault, names: &Names) -> Table {
             table.add_some("restart_after", *restart);
             table.add_some("data", data_kept.map(|is_kept| if is_kept { "kept" } else { "lost" }));
         }
+        FaultKind::Error { client } => table.add(key, names.client(*client)),
         FaultKind::Failover { to, after } => {
             table.add(key, names.node(*to));
             table.add("after", after);

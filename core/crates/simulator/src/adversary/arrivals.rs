@@ -135,7 +135,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 }
 
-/// Returns each step that is not work, with the total duration of the work before it.
+/// Returns each step that is not work, with the total duration of the work and the calls before it.
 fn steps_with_offsets(steps: &[ClientStep]) -> impl Iterator<Item = (Span, ClientStep)> {
     let mut elapsed = Span::ZERO;
     steps.iter().filter_map(move |step| match step {
@@ -143,7 +143,11 @@ fn steps_with_offsets(steps: &[ClientStep]) -> impl Iterator<Item = (Span, Clien
             elapsed += *work;
             None
         }
-        _ => Some((elapsed, *step)),
+        _ => {
+            let start = elapsed;
+            elapsed += step.duration();
+            Some((start, *step))
+        }
     })
 }
 

@@ -55,11 +55,13 @@ pub enum FaultClass {
     PartitionDependency,
     /// All packets between a client and the resource or the third party are dropped, without a reset.
     PartitionDependencySilent,
+    /// A client's step raises an error.
+    Error,
 }
 
 impl FaultClass {
     /// Every class, in declaration order.
-    pub const ALL: [FaultClass; 22] = [
+    pub const ALL: [FaultClass; 23] = [
         FaultClass::Pause,
         FaultClass::Crash,
         FaultClass::ClockStep,
@@ -82,6 +84,7 @@ impl FaultClass {
         FaultClass::SlowDependency,
         FaultClass::PartitionDependency,
         FaultClass::PartitionDependencySilent,
+        FaultClass::Error,
     ];
 
     /// Returns the name used on the command line, such as `clock-step`.
@@ -115,6 +118,7 @@ impl FaultClass {
             FaultClass::SlowDependency => (FaultType::Slow, "dependency"),
             FaultClass::PartitionDependency => (FaultType::Partition, "dependency"),
             FaultClass::PartitionDependencySilent => (FaultType::Partition, "dependency-silent"),
+            FaultClass::Error => (FaultType::Error, ""),
         }
     }
 

@@ -6,7 +6,7 @@
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, NodeId};
-use locklab_history::{Machine, MessageFault, WriteError};
+use locklab_history::{ClientStep, Machine, MessageFault, WriteError};
 use locklab_scenario::{FaultKind, MessageDirection};
 use smallvec::SmallVec;
 
@@ -112,15 +112,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 self.faultable_nodes().for_each(|node| self.offer_node_faults(node, offer));
             }
             InjectionPoint::Received(client) => self.offer_client_faults(client, offer),
-            InjectionPoint::BeforeResourceRequest(client, step) => {
-                self.offer_client_faults(client, offer);
-                let receiver = self.plan.data.destination_of_step(step, self.plan.clients[usize::from(client.0)].cell);
-                self.offer_slowdowns(client, receiver, offer);
-                // A request to a resource on the lock's server is a command, which gets its message faults at `Sent`.
-                if receiver.is_dependency() {
-                    self.offer_message_faults(client, offer);
-                }
-            }
+            InjectionPoint::BeforeStep(client, step) => self.offer_faults_before_step(client, step, offer),
             InjectionPoint::Sent(client) => {
                 self.offer_client_faults(client, offer);
                 self.offer_message_faults(client, offer);
@@ -131,6 +123,25 @@ impl<B: Backend, S: Sink> World<B, S> {
                 self.offer_client_faults(client, offer);
                 self.offer_node_faults(node, offer);
             }
+        }
+    }
+
+    fn offer_faults_before_step(&self, client: ClientId, step: ClientStep, offer: &mut Offer<'_>) {
+        if step.is_request() {
+            self.offer_client_faults(client, offer);
+            let receiver = self.plan.data.destination_of_step(step, self.plan.clients[usize::from(client.0)].cell);
+            self.offer_slowdowns(client, receiver, offer);
+            // A request to a resource on the lock's server is a command, which gets its message faults at `Sent`.
+            if receiver.is_dependency() {
+                self.offer_message_faults(client, offer);
+            }
+        } else if matches!(step, ClientStep::Unlock { .. }) {
+            self.offer_faults_at(InjectionPoint::Client(client), offer);
+        }
+        let can_fail = self.plan.errors_strike_locks || !step.is_lock_or_unlock();
+        let has_none_pending = || self.clients[usize::from(client.0)].pending_errors == 0;
+        if self.allows(FaultClass::Error) && can_fail && self.is_running(client) && has_none_pending() {
+            offer(FaultClass::Error, FaultKind::Error { client });
         }
     }
 

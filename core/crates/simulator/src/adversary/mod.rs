@@ -20,6 +20,8 @@
 //!   a command or a reply, or
 //! - just before the next event that it could affect (a *timed* fault).
 //!
+//! An error is chosen just before the step that it strikes.
+//!
 //! # End times
 //!
 //! The duration of a pause, outage, partition or delay is not chosen up front. The fault stays *active*, and whenever
@@ -86,8 +88,8 @@ pub(super) enum InjectionPoint {
     None,
     /// A client reached a milestone.
     Client(ClientId),
-    /// A client is about to send a request to the resource.
-    BeforeResourceRequest(ClientId, ClientStep),
+    /// A client is about to execute a step.
+    BeforeStep(ClientId, ClientStep),
     /// A client's command is about to go on the wire.
     Sent(ClientId),
     /// A client received a reply.
@@ -100,7 +102,7 @@ impl InjectionPoint {
     /// Returns the injection point that follows a client event.
     pub fn after(client: ClientId, event: &ClientEvent) -> InjectionPoint {
         match event {
-            ClientEvent::Step { step } if step.is_request() => InjectionPoint::BeforeResourceRequest(client, *step),
+            ClientEvent::Step { step } => InjectionPoint::BeforeStep(client, *step),
             event if trigger::is_milestone(event) => InjectionPoint::Client(client),
             _ => InjectionPoint::None,
         }

@@ -61,7 +61,7 @@ pub(crate) struct DataResult {
 
 impl Plan {
     /// Returns whether a step of `client` sends a request to `dependency`.
-    pub(crate) fn sends_to(&self, client: ClientId, dependency: Machine) -> bool {
+    pub fn sends_to(&self, client: ClientId, dependency: Machine) -> bool {
         let client = &self.clients[usize::from(client.0)];
         let steps = client.worker.steps.iter().enumerate();
         let mut requests = steps.filter(|(index, _)| client.worker.requests.of_step(*index).is_some());

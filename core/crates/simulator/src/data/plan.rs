@@ -143,7 +143,7 @@ impl DataPlan {
     pub(crate) fn destination_of_step(&self, step: ClientStep, own: CellId) -> Machine {
         match step.cell(own) {
             Some(cell) => self.colocated_cell(cell).map_or(Machine::Resource, |cell| Machine::Node(cell.first_master)),
-            None if step == ClientStep::Call => Machine::ThirdParty,
+            None if step.is_call() => Machine::ThirdParty,
             None => self.database.unwrap_or(Machine::Resource),
         }
     }

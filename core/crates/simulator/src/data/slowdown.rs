@@ -1,8 +1,8 @@
 //! Slows down a [dependency](Machine::is_dependency).
 //!
-//! A request that arrives at a slow dependency is executed that much later. It has left the network by then, so it
-//! takes effect even if its client times out, crashes or is cut off in the meantime. A database session keeps its
-//! order: later requests and the end of the session wait behind the slow request.
+//! A request that arrives at a slow dependency is executed that much later, and so is a call that takes time. It has
+//! left the network by then, so it takes effect even if its client times out, crashes or is cut off in the meantime. A
+//! database session keeps its order: later requests and the end of the session wait behind the slow request.
 
 use locklab_history::Machine;
 use locklab_history::time::{Span, Time};
@@ -24,13 +24,14 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Handles a request that arrives at a dependency.
     pub(crate) fn receive_data_request(&mut self, to: Machine, request: DataRequest) -> Result<(), B::Error> {
-        let mut due = self.session_busy_until(request.client, to);
+        let mut time = request.body.call_time;
         if let Some(slowdown) = self.data.slowdowns.iter().find(|slowdown| slowdown.machine == to) {
             for fault in &mut self.in_force {
                 fault.awaits_request_to.take_if(|machine| *machine == to);
             }
-            due = due.max(Some(self.now + slowdown.by));
+            time += slowdown.by;
         }
+        let due = self.session_busy_until(request.client, to).max((time > Span::ZERO).then(|| self.now + time));
         let Some(due) = due else { return self.handle_data_request(to, &request) };
         self.queue.push(due, Rank::client(request.client), Pending::SlowRequest { to, request });
         Ok(())

@@ -17,4 +17,4 @@ mod fraction;
 pub use fraction::Fraction;
 
 mod point;
-pub use point::{Activity, ClientPhase, InjectionPoint, injection_points};
+pub use point::{Activity, ClientPhase, InjectionPoint, error_times, injection_points};

@@ -74,6 +74,17 @@ pub fn injection_points(history: &History, client: ClientId) -> Vec<InjectionPoi
     points
 }
 
+/// Returns the time of an error for each step that a client begins, other than `lock` and `unlock`.
+pub fn error_times(history: &History, client: ClientId) -> Vec<FaultTime> {
+    let steps = history.events.iter().enumerate().filter(|(_, event)| match event.kind {
+        EventKind::Client { client: own, event: ClientEvent::Step { step } } => {
+            own == client && !step.is_lock_or_unlock()
+        }
+        _ => false,
+    });
+    steps.filter_map(|(index, _)| crate::time_before_step(&history.events[..=index], client)).collect()
+}
+
 /// Classifies an event, or returns `None` if it does not involve `target`.
 fn activity(kind: &EventKind, target: ClientId) -> Option<Activity> {
     match kind {

@@ -216,6 +216,7 @@ impl Builder<'_> {
                 client,
                 self.unsent_command(client).map_or_else(|| tr!("CRASHES"), |next| tr!("CRASHES before {next}", next)),
             ),
+            FaultEvent::StepFailed { client } => (client, self.failed_step(client)),
             FaultEvent::Restarted { client } => (client, tr!("restarts")),
             FaultEvent::RenewalStarved { client, active: true } => (client, tr!("its renewals STOP; its work goes on")),
             FaultEvent::RenewalStarved { client, active: false } => (client, tr!("its renewals resume")),
@@ -226,6 +227,22 @@ impl Builder<'_> {
         self.calls.interrupt(client);
         self.push(client, text).style = Style::Fault;
         true
+    }
+
+    /// Names the step that a client has just begun, and in which it has got an error.
+    fn failed_step(&self, client: ClientId) -> Text {
+        let step = self.history.events[..self.event].iter().rev().find_map(|event| match event.kind {
+            EventKind::Client { client: own, event: ClientEvent::Step { step } } if own == client => Some(step),
+            _ => None,
+        });
+        let own = self.header.clients[usize::from(client.0)].cell.unwrap_or_default();
+        match step {
+            None | Some(ClientStep::Work(_)) => tr!("ERROR in its work"),
+            Some(step) => {
+                let cell = step.cell(own).map(|cell| format!(" {}", self.header.cell_name(cell))).unwrap_or_default();
+                tr!("ERROR in place of: {step}", step = format!("{}{cell}", step.keyword().unwrap_or_default()))
+            }
+        }
     }
 
     /// Returns the name of the command that a client's call of the lock would have sent next, if that is certain.

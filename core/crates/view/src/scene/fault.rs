@@ -45,6 +45,7 @@ impl Builder<'_> {
             FaultEvent::Reply { client, request, fault: MessageFault::Delayed(by), .. } => {
                 self.on_reply_delayed(point, client, request, by);
             }
+            FaultEvent::StepFailed { client } => self.close(BarKey::Work(client), point),
             FaultEvent::Restarted { client } => self.on_restart(client),
             FaultEvent::FailureDetected { node } => {
                 let sentinels = self.header.nodes.iter().position(|node| node.role == NodeRole::Sentinel);

@@ -41,7 +41,7 @@ fn actions(client: &ClientSettings) -> Vec<std::mem::Discriminant<ClientStep>> {
 /// Returns the time that a client works. To idle before the first step is only to start later.
 fn work(client: &ClientSettings) -> u64 {
     let steps = client.steps.iter().skip_while(|step| matches!(step, ClientStep::Work(_)));
-    steps.map(|step| if let ClientStep::Work(span) = step { span.0 } else { 0 }).sum()
+    steps.map(|step| step.duration().0).sum()
 }
 
 fn reactions(client: &ClientSettings) -> impl PartialEq {

@@ -35,14 +35,28 @@ pub fn with_random_fault(file: &Scenario, provisos: &Provisos, dice: &mut Dice) 
     scenario.clients.iter_mut().for_each(|client| client.starts += Span::from_secs(3));
     let victim = ClientId(dice.within(0..file.clients.len() as u64) as u16);
     let points = injection_points(&run(&scenario)?.history, victim);
-    let at = dice.pick(&points).at;
+    let mut at = dice.pick(&points).at;
     let length = random_length(dice, Span(5 * ttl.0).max(Span(period.0 * 3 / 2)));
     let kinds = random_fault(file, victim, provisos.longest_fault.map_or(length, |longest| length.min(longest)), dice)?;
     if matches!(kinds[0], FaultKind::Message { .. } | FaultKind::SilentPartition { .. }) {
         scenario.lock.timeout = scenario.lock.timeout.or(provisos.timeout);
     }
+    let is_error = matches!(kinds[0], FaultKind::Error { .. });
+    // This reaches a step that follows work.
+    at.delay = Span(u64::from(is_error && dice.one_in(2)));
     scenario.faults = kinds.into_iter().map(|kind| Fault { kind, at: at.clone() }).collect();
-    scenario.validate().is_ok().then_some(scenario)
+    (scenario.validate().is_ok() && !(is_error && fails_lock_or_unlock(&scenario, victim))).then_some(scenario)
+}
+
+/// A review leaves those two steps to the faults of the network.
+fn fails_lock_or_unlock(scenario: &Scenario, victim: ClientId) -> bool {
+    let Some(run) = run(scenario) else { return true };
+    let before = run.history.events.iter().take_while(|event| !matches!(event.kind, EventKind::Fault(_)));
+    let steps = before.filter_map(|event| match event.kind {
+        EventKind::Client { client, event: ClientEvent::Step { step } } if client == victim => Some(step),
+        _ => None,
+    });
+    steps.last().is_none_or(|step| step.is_lock_or_unlock())
 }
 
 /// Returns the file with a pause of this length at each step of its first client.
@@ -97,12 +111,18 @@ fn random_fault(file: &Scenario, client: ClientId, length: Span, dice: &mut Dice
     let direction = dice.pick(&[MessageDirection::Request, MessageDirection::Reply]);
     let machine = dice.pick(&[Machine::Client(client), Machine::Node(node)]);
     let has_server = !lock.is_no_op() || file.stores_in(ResourceStore::Redis);
-    let fault = match dice.within(0..13) {
+    let fault = match dice.within(0..17) {
         0 | 1 => faults::pause(client, length),
         2 => faults::crash(client, None),
         3 => faults::crash(client, Some(length)),
         4 => faults::drop(client, direction),
         5 => faults::delay(client, direction, length),
+        13 | 14 => FaultKind::Error { client },
+        15 | 16 => {
+            let to = if file.has_call() && dice.one_in(2) { Machine::ThirdParty } else { Machine::Resource };
+            let workers = (0..file.with_standbys().clients.len() as u16).map(|id| Machine::Client(ClientId(id)));
+            return Some(workers.map(|from| FaultKind::Partition { from, to, duration: Some(length) }).collect());
+        }
         _ if !has_server => return None,
         6 => return Some(on_all(faults::partition)),
         7 => return Some(on_all(faults::partition_silent)),

@@ -127,7 +127,18 @@ impl Template {
         if arrival.contains("deliver") && task.is_updating() && !dice.one_in(4) {
             task.resource += "\nidempotency_key = true";
         }
-        let steps = task.in_lock(dice, lock, store);
+        let unlock = dice.pick(&[
+            "'unlock'",
+            "'unlock'",
+            "'unlock'",
+            "'unlock'",
+            "'unlock'",
+            "'unlock'",
+            "'unlock on=success'",
+            "'unlock on=error'",
+        ]);
+        let call = dice.pick(&["'call'", "'call'", "'call <+3000>'", "'call <+8000>'"]);
+        let steps = task.in_lock(dice, lock, store).replace("'unlock'", unlock).replace("'call'", call);
         let mut clients = String::new();
         for (name, count) in [("$first", 2), ("$second", 1)].into_iter().take(if dice.one_in(4) { 2 } else { 1 }) {
             let steps = steps.replace("WORK", dice.pick(&["<+200>", "<+1000>", "<+1000>", "<+4000>"]));
@@ -138,7 +149,11 @@ impl Template {
             );
         }
         let ttl = dice.pick(&[10_000, 10_000, 30_000]);
-        let key = dice.pick(&["$key", "$key", "$key:{$data}"]);
+        let keeps_marker = unlock.contains("on=error");
+        let key = match keeps_marker || (is_job && dice.one_in(2)) {
+            true => "$key:{operation}",
+            false => dice.pick(&["$key", "$key", "$key:{$data}"]),
+        };
         let timeout = if lock_settings.contains("timeout") || dice.one_in(2) { "" } else { "timeout = '<5000>'" };
         let text = format!(
             "title = 'Generated'\nnetwork.latency = '<1>'\nthird_party.idempotency_key = {has_key}\n\

@@ -79,9 +79,11 @@ fn the_generator_writes_every_kind_of_design() {
     let locks = ["none", "token-lua", "redisson", "redlock", "etcd", "zookeeper", "kubernetes", "advisory-xact"];
     let others = ["begin", "call", "redeliver_after", "visibility_timeout", "every", "batch", "history", "sentinel"];
     let errors = ["on_acquire_error", "requeue", "read-committed", "repeatable-read", "snapshot"];
-    for word in [&kinds[..], &locks, &others, &errors].concat() {
+    let steps = ["unlock on=success", "unlock on=error", "call 3000ms", "call 8000ms"];
+    for word in [&kinds[..], &locks, &others, &errors, &steps].concat() {
         assert!(files.iter().filter(|file| file.contains(word)).count() >= 3, "too few designs have {word}");
     }
+    assert!(files.iter().filter(|file| file.contains("{operation}") && file.contains("runs = ")).count() >= 3);
 }
 
 fn check_part(part: usize) {

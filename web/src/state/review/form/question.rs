@@ -129,7 +129,7 @@ impl Question {
 
     /// Returns the questions about the work under the lock.
     pub fn about_work(scenario: &Scenario) -> Vec<Question> {
-        let (client, has_call) = (&scenario.clients[0], scenario.has_step(ClientStep::Call));
+        let (client, has_call) = (&scenario.clients[0], scenario.has_call());
         let mut questions = Vec::from_iter(
             longest_work(scenario).map(|work| duration(Answer::Work, msg!("How long is the work?"), Some(work))),
         );
@@ -325,7 +325,7 @@ fn about_updates(scenario: &Scenario, data: &ResourceSettings) -> Vec<Question> 
 
 /// Returns whether a job's effect is its write. After a call, the write only marks it as done, and may be repeated.
 fn is_write_the_job(scenario: &Scenario, data: &ResourceSettings) -> bool {
-    data.kind.has_shared_runs() && data.kind.has_data() && !scenario.has_step(ClientStep::Call)
+    data.kind.has_shared_runs() && data.kind.has_data() && !scenario.has_call()
 }
 
 fn duplicate_cost(data: &ResourceSettings) -> Option<Question> {

@@ -62,7 +62,7 @@ impl Program {
         once.push(if client.steps.iter().any(is_lock) { ClientStep::unlock(0) } else { ClientStep::lock(0) });
         once.retain(|step| !client.steps.contains(step));
         let read = (!data.kind.forbids_overlap()).then_some(ClientStep::READ);
-        read.into_iter().chain([NEW_WORK, ClientStep::Call]).chain(once).collect()
+        read.into_iter().chain([NEW_WORK, ClientStep::CALL]).chain(once).collect()
     }
 }
 
@@ -97,10 +97,10 @@ impl StepEdit {
 /// Gives every client a call of the third party, or removes all calls.
 pub(super) fn set_calls(scenario: &mut Scenario, has_call: bool) {
     for client in &mut scenario.clients {
-        if has_call && !client.steps.contains(&ClientStep::Call) {
-            add(&mut client.steps, ClientStep::Call);
+        if has_call && !client.has_call() {
+            add(&mut client.steps, ClientStep::CALL);
         }
-        while !has_call && let Some(place) = client.steps.iter().position(|step| *step == ClientStep::Call) {
+        while !has_call && let Some(place) = client.steps.iter().position(|step| step.is_call()) {
             remove(client, place);
         }
     }
@@ -188,7 +188,7 @@ fn remove(client: &mut ClientSettings, place: usize) {
     if let Some(partner) = partner {
         steps.remove(partner);
     }
-    if !steps.contains(&ClientStep::Call) {
+    if !steps.iter().any(|step| step.is_call()) {
         steps.iter_mut().filter_map(options_mut).for_each(|options| options.stores_call_result = false);
     }
     client.skip_if_done &= steps.iter().any(|step| step.is_read());

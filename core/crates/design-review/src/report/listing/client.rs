@@ -1,7 +1,8 @@
 //! What a client holds at each of its steps, and so what it must undo to stop or to retry there.
 
 use locklab_application::{Retry, RetryLimit, Undo, WorkerPlan};
-use locklab_history::{CellId, ClientStep, Mode};
+use locklab_edits::Edit;
+use locklab_history::{CellId, ClientStep, Ending, Mode, UnlockOn};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::ClientSettings;
 
@@ -60,9 +61,24 @@ impl<'a> Client<'a> {
         !self.side.design.lock.is_no_op() && earlier.any(|step| matches!(step, ClientStep::Lock { .. }))
     }
 
+    /// Returns whether its program spells out `try` and `finally`: if an edit has put an unlock there, or if one of its
+    /// unlocks depends on an error.
+    pub fn shows_try(self) -> bool {
+        let is_conditional =
+            |step: &ClientStep| matches!(step, ClientStep::Unlock { on, .. } if *on != UnlockOn::Always);
+        let is_edited = self.side.design.edits.iter().any(|edit| matches!(edit, Edit::Unlock));
+        self.needs_unlock() && (is_edited || self.worker().steps.iter().any(is_conditional))
+    }
+
+    /// Returns whether the `unlock` that belongs to the `lock` at this step runs after an error.
+    pub fn unlocks_after_error(self, step: usize, slot: u8) -> bool {
+        let worker = self.worker();
+        worker.depth_after_abort(step + 1, slot, Ending::Error) < worker.depth_before(step + 1, slot)
+    }
+
     pub fn leaves_lock_to_expire(self) -> bool {
         let (worker, side) = (self.worker(), self.side);
-        let is_held = (0..worker.locks.len() as u8).any(|slot| self.depth(worker.steps.len(), slot) > 0);
+        let is_held = (0..worker.slots_of_steps()).any(|slot| self.depth(worker.steps.len(), slot) > 0);
         is_held && self.takes_lock() && side.design.lock.has_lease && !side.plan.header.has_watchdog
     }
 
@@ -97,8 +113,8 @@ impl<'a> Client<'a> {
     /// Returns the actions of a client that stops at a step, the last of which is `end`.
     pub fn stop(self, step: usize, end: Action) -> Vec<Action> {
         let mut actions = Vec::from_iter(self.is_in_transaction(step).then(Action::roll_back));
-        for slot in (0..self.worker().locks.len() as u8).rev().filter(|_| self.needs_unlock()) {
-            let kept = self.worker().lowest_depth_from(step, slot.into());
+        for slot in (0..self.worker().slots_of_steps()).rev().filter(|_| self.needs_unlock()) {
+            let kept = self.worker().depth_after_abort(step, slot, end.ending());
             actions.extend((kept..self.depth(step, slot)).map(|_| Action::Do(self.unlock(slot))));
         }
         actions.push(end);
@@ -136,8 +152,7 @@ impl<'a> Client<'a> {
         let on_slot = self.worker().steps[..step].iter().filter(|step| step.slot() == Some(slot));
         on_slot.fold(0, |depth, step| match step {
             ClientStep::Lock { .. } => depth + 1,
-            ClientStep::Unlock { .. } => depth.saturating_sub(1),
-            _ => depth,
+            _ => depth.saturating_sub(step.unlocks_after(Ending::Normal).into()),
         })
     }
 

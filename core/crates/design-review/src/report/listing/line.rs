@@ -1,5 +1,6 @@
 //! The lines of a listing, and the small vocabulary of its branches.
 
+use locklab_history::Ending;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 use locklab_resource::{ResourceStore, Signal};
@@ -153,6 +154,11 @@ impl Condition {
 }
 
 impl Action {
+    /// Returns how a pass ends whose last action this is.
+    pub fn ending(&self) -> Ending {
+        if matches!(self, Action::Fail | Action::Requeue) { Ending::Error } else { Ending::Normal }
+    }
+
     pub fn roll_back() -> Action {
         Action::Do(Text::same("ROLLBACK"))
     }

@@ -1,8 +1,8 @@
 //! The lines of the steps that use a lock.
 
 use locklab_application::Reaction;
-use locklab_history::ClientStep;
 use locklab_history::time::Span;
+use locklab_history::{ClientStep, UnlockOn};
 use locklab_i18n::{Text, tr};
 use locklab_resource::Signal;
 
@@ -13,6 +13,28 @@ use super::lock_settings::{title, with_details};
 
 /// Returns the lines of a step.
 pub(super) fn lines(client: Client, step: usize) -> Vec<Line> {
+    let mut lines = statements(client, step);
+    match client.worker().steps[step] {
+        _ if !client.shows_try() => {}
+        ClientStep::Lock { slot, .. } if client.unlocks_after_error(step, slot) => {
+            lines.push(Line::Handler(Text::same("try:")))
+        }
+        ClientStep::Unlock { on, .. } => {
+            for line in &mut lines {
+                let Line::Step { text, .. } = line else { continue };
+                *text = match on {
+                    UnlockOn::Always => tr!("finally: {unlock}", unlock = text.clone()),
+                    UnlockOn::Success => tr!("unless there was an error: {unlock}", unlock = text.clone()),
+                    UnlockOn::Error => tr!("on an error: {unlock}", unlock = text.clone()),
+                };
+            }
+        }
+        _ => {}
+    }
+    lines
+}
+
+fn statements(client: Client, step: usize) -> Vec<Line> {
     let worker = client.worker();
     match (worker.steps[step], &client.side.database_lock(worker.wait)) {
         _ if client.side.design.lock.is_no_op() => Vec::new(),

@@ -158,7 +158,8 @@ fn key_comments(side: &Side) -> Vec<Text> {
         let client = Client { side, index };
         let specs = client.settings().cells().flat_map(|cell| stored(side, cell));
         let keyed = Vec::from_iter(specs.filter(|spec| spec.keys != KeyUse::Ignored));
-        let has_call_key = scenario.third_party.idempotency_key && client.worker().steps.contains(&ClientStep::Call);
+        let has_call_key =
+            scenario.third_party.idempotency_key && client.worker().steps.iter().any(|step| step.is_call());
         let meaning = (has_call_key || !keyed.is_empty()).then(|| key_meaning(client));
         let lifetimes = keyed.iter().filter_map(|spec| match spec.store {
             ResourceStore::Redis => {

@@ -26,7 +26,7 @@ pub(super) fn lines(client: Client) -> Vec<Line> {
             | ClientStep::Insert { .. }
             | ClientStep::Claim { .. } => requests::add(client, step, &mut lines),
             ClientStep::Work(_) => lines.push(step, Line::step(tr!("listing" => "work"))),
-            ClientStep::Call => {
+            ClientStep::Call(_) => {
                 lines.push(step, Line::Step { verb: tr!("listing" => "call"), text: call(client, step), store: None })
             }
             // A lock that is a transaction may have begun or committed it already.

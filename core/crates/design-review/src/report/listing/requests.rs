@@ -178,7 +178,7 @@ impl<'a> Request<'a> {
         let worker = self.client.worker();
         let mut exits = self.template().exchanges().into_iter().flat_map(|exchange| exchange.exits);
         (worker.on_write_rejected.is_retry() && exits.any(|exit| exit.meaning == Meaning::Rejected))
-            || (self.is_sql_outside_transaction() && worker.steps[self.step..].contains(&ClientStep::Call))
+            || (self.is_sql_outside_transaction() && worker.steps[self.step..].iter().any(|step| step.is_call()))
     }
 
     /// Returns whether the request's statements must be committed at once.
