@@ -32,7 +32,7 @@ pub const MAIN_SCENARIOS: &[&str] = &[
     "tour/paused-seller",
     "crash/holder-crash",
     "crash/between-setnx-and-expire",
-    "release/deletes-next-holder",
+    "release/del-after-long-work",
     "expiry/work-exceeds-ttl",
     "expiry/gc-pause",
     "renewal/pause-suspends-watchdog",

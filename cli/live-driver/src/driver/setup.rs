@@ -31,7 +31,10 @@ pub fn describe(
     history: &History,
 ) -> LiveSetup {
     let plans_reset = plan.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Reset { .. }));
-    let faults = history.events.iter().filter_map(|event| match &event.kind {
+    let first_request = history.events.iter().position(|event| matches!(event.kind, EventKind::Sent { .. }));
+    let faults = history.events.iter().enumerate().filter_map(|(index, event)| match &event.kind {
+        // Before any request, a command only prepares the data.
+        EventKind::Fault(FaultEvent::Operator { .. }) if first_request.is_none_or(|first| index < first) => None,
         EventKind::Fault(FaultEvent::Reset { .. }) if !plans_reset => Some(Real(RunPart::ServerReset)),
         EventKind::Fault(event) => fault(event),
         _ => None,

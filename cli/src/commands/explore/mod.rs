@@ -66,6 +66,7 @@ fn requests(selection: &Selection, args: &ExploreArgs, language: Language) -> Re
         clients: args.clients,
         properties: api::parse_properties(&args.properties)?,
         split_after: args.split_after,
+        is_for_comparison: false,
     };
     template.reject_fault_overrides()?;
     let mut candidates = if selection.locks.is_empty() { template.for_locks(&[])? } else { Vec::new() };

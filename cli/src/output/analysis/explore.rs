@@ -20,34 +20,43 @@ use crate::output::data;
 use crate::output::destination::Destination;
 use crate::output::format::Format;
 
-/// Writes the reports of one scenario's searches, one for each lock. A screen shows only the worst in detail.
+/// Writes the reports of one scenario's searches, one for each lock. A screen shows only the leading one in detail:
+/// that of the scenario's own lock, or the worst of those that the user has named.
 ///
-/// The exit status follows the worst verdict. A request without a report is not judged.
+/// The exit status follows its verdict. A request without a report is not judged.
 pub fn write(
     requests: &[ExploreRequest],
     reports: &[ExploreReport],
     destinations: &[Destination],
 ) -> Result<Exit, CliError> {
+    let searches = || reports.iter().zip(requests);
+    let leading = searches().min_by_key(|(report, request)| (request.is_for_comparison, report.run_verdict));
     for destination in destinations {
         if destination.format == Format::Json {
             destination.write(&data::versioned_json(2, &json!({ "searches": reports })))?;
             continue;
         }
         let mut doc = Document::new(destination.extent);
-        let searches = reports.iter().zip(requests);
         let shown: Vec<_> = match destination.extent {
-            Extent::Full => searches.collect(),
-            Extent::Screen => searches.min_by_key(|(report, _)| report.run_verdict).into_iter().collect(),
+            Extent::Full => searches().collect(),
+            Extent::Screen => leading.into_iter().collect(),
         };
         for (report, request) in shown {
             doc.gap();
             write_search(&mut doc, report, &request.spec.scenario)?;
         }
-        write_locks(&mut doc, reports);
+        if let Some((leading, _)) = leading.filter(|_| reports.len() > 1) {
+            write_locks(&mut doc, reports, leading);
+        }
         destination.write(&destination.render(&doc))?;
     }
     let missing = (reports.len() < requests.len()).then_some(RunVerdict::NotJudged);
-    Ok(reports.iter().map(|report| report.run_verdict).chain(missing).min().map_or(Exit::NoResult, Exit::from))
+    Ok(leading
+        .map(|(report, _)| report.run_verdict)
+        .into_iter()
+        .chain(missing)
+        .min()
+        .map_or(Exit::NoResult, Exit::from))
 }
 
 fn headline(report: &ExploreReport) -> Inline {
@@ -142,19 +151,21 @@ fn write_counterexamples(doc: &mut Document, report: &ExploreReport) {
     }
 }
 
-/// Lists the result of each of several locks, and concludes with the worst.
-fn write_locks(doc: &mut Document, reports: &[ExploreReport]) {
-    if reports.len() < 2 {
-        return;
-    }
-    let worst = reports.iter().min_by_key(|report| report.run_verdict).expect("there are several reports");
+/// Lists the result of each of several locks, and concludes with the `leading` one.
+fn write_locks(doc: &mut Document, reports: &[ExploreReport], leading: &ExploreReport) {
     doc.in_full(|doc| compare_locks(doc, reports));
     doc.section(tr!("Other locks"), |doc| {
-        for report in reports.iter().filter(|report| report.lock != worst.lock) {
+        for report in reports.iter().filter(|report| report.lock != leading.lock) {
             doc.paragraph(Inline::from(display_name(&report.lock)) + "  " + conclusion(report));
         }
     });
-    doc.conclude(conclusion(worst) + tr!(" (the worst of {count} locks)", count = reports.len() as u64));
+    doc.conclude(
+        conclusion(leading)
+            + match reports.iter().all(|report| report.run_verdict >= leading.run_verdict) {
+                true => tr!(" (the worst of {count} locks)", count = reports.len() as u64),
+                false => tr!(" (with {lock})", lock = display_name(&leading.lock)),
+            },
+    );
 }
 
 /// Lists the violations that all locks share and those that are specific to one lock.

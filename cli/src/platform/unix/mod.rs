@@ -173,9 +173,9 @@ fn run_lock(
         Ok(prepared) => prepared,
         Err(error) => return Ok(loaded.not_applicable(lock, error.reason)),
     };
-    let timing = match options.clock(prepared.plan()) {
-        Clock::Virtual => Reproducibility::Deterministic,
-        Clock::Wall { .. } => Reproducibility::WallClock,
+    let (timing, prepared) = match options.clock(prepared.plan()) {
+        Clock::Virtual => (Reproducibility::Deterministic, prepared),
+        Clock::Wall { scale } => (Reproducibility::WallClock, prepared.with_time_scale(scale.into())),
     };
     let run = with_request(loaded, lock, &prepared, |request| {
         locklab_live_driver::run(request, options, choices.choices(), announce)

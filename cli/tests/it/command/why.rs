@@ -1,4 +1,4 @@
-//! *Why* in at most two sentences, and what else a run's default report has.
+//! *Why* in a few sentences, and what else a run's default report has.
 
 use expect_test::expect;
 use locklab_core::api::{self, CheckedRun, RunSpec, ScenarioSource};
@@ -24,9 +24,9 @@ fn why_of_input(name: &str) -> String {
 
 #[test]
 fn why_names_every_fault_that_the_failure_takes() {
-    expect!["Why: node-3's clock jumped forward by 8.1 s, so A's key expired early there, which left A without a majority of the nodes. It also mattered that A was cut off from node-4 and node-5 for 1 s."].assert_eq(&why("redlock/clock-jump-on-one-node"));
+    expect!["Why: node-3's clock jumped forward by 8.1 s, so A's 10 s lease expired early there, which left A without a majority of the nodes. It also mattered that A was cut off from node-4 and node-5 for 1 s."].assert_eq(&why("redlock/clock-jump-on-one-node"));
     expect!["Why: node-1, node-2, node-3, node-4 and node-5 went down and lost A's lock, which left A without a majority of the nodes."].assert_eq(&why_of_input("redlock-five-restarts"));
-    expect!["Why: node-1's clock jumped forward by 13.3 s, so A's key expired early there, which left A without a majority of the nodes."].assert_eq(&why_of_input("redlock-clock-jump-during-acquire"));
+    expect!["Why: node-1's clock jumped forward by 13.3 s, so A's 10 s lease expired early there, which left A without a majority of the nodes."].assert_eq(&why_of_input("redlock-clock-jump-during-acquire"));
 }
 
 #[test]
@@ -61,7 +61,8 @@ fn why_names_the_misuse() {
         .assert_eq(&why_of_input("goes-on-after-refusal"));
     expect!["Why: desk read parcel before it took the lock, and so missed scanner's update."]
         .assert_eq(&why_of_input("status-read-before-lock"));
-    expect!["Why: A's work took longer than its 10 s lease, and nothing renewed the lease. A's `DEL` arrived late, and removed B's lock without checking the owner."].assert_eq(&why("release/cascading-foreign-releases"));
+    expect!["Why: A's work took longer than its 10 s lease, and nothing renewed the lease. A's `DEL` arrived late, and removed B's lock without checking the owner."]
+        .assert_eq(&why("release/cascading-foreign-releases"));
 }
 
 #[test]
@@ -117,7 +118,7 @@ fn run(scenario: &Scenario) -> CheckedRun {
 
 #[test]
 #[ignore = "slow; run by cargo xtask test slow"]
-fn why_has_at_most_two_sentences_and_names_each_fault_of_a_pass_or_that_decides_a_failure() {
+fn why_is_short_and_names_each_fault_of_a_pass_or_that_decides_a_failure() {
     let scenarios = Vec::from_iter(built_in_scenarios().chain((0..500).map(random_scenario)));
     let count_named = |text: &String| {
         let scenario = ScenarioSource::new("test", text).parse().unwrap();
@@ -125,7 +126,8 @@ fn why_has_at_most_two_sentences_and_names_each_fault_of_a_pass_or_that_decides_
         let why = original.explanation.why.text().unwrap_or_default();
         // Redis's NOSCRIPT error has a full stop of its own.
         let english = why.english().replace("script. Please", "");
-        assert!(english.matches(". ").count() <= 1 && why.chinese().matches('。').count() <= 2, "{why:?}");
+        let most = if english.contains("mattered") || english.contains("trigger") { 3 } else { 2 };
+        assert!(english.matches(". ").count() < most && why.chinese().matches('。').count() <= most, "{why:?}");
         let passes_without = |index: usize| {
             let mut scenario = scenario.clone();
             scenario.faults.remove(index);
@@ -187,4 +189,30 @@ fn the_key_point_on_fencing_tokens_admits_that_a_failover_defeats_them() {
     let after_failover = locklab(&["run", "failover/before-replication", "--lock", "fenced"]).stdout;
     assert!(after_failover.starts_with("Data corrupted"), "{after_failover}");
     assert!(report.split_once("Key point:").is_some_and(|(_, rest)| rest.contains("failover")), "{report}");
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn explore_answers_for_the_own_lock_of_the_fencing_case() {
+    let output = locklab(&["explore", "fencing/stale-token-rejected"]);
+    assert!(output.stdout.starts_with("No damage") && output.code == Some(0), "{}{}", output.stdout, output.stderr);
+    assert!(output.stdout.contains("v4 Lua release  Data corrupted"), "{}", output.stdout);
+    assert_eq!(locklab(&["explore", "fencing/stale-token-rejected", "--lock", "fenced,v4"]).code, Some(1));
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn the_legend_of_a_comparison_has_each_word_of_its_table() {
+    let file = "title = 't'\nlock = { kind = 'token-lua', ttl = '30s' }\nresource = { kind = 'job', stored_in = 'postgresql' }\n\
+                client = [{ name = 'app', count = 2, skip_if_done = true, steps = ['lock', 'read', 'call', 'write', 'unlock'] }]";
+    let report = locklab_with(
+        &["compare", "-", "v4", "--faults", "delay-release,crash-server,pause,failover"],
+        &[],
+        file.as_bytes(),
+    )
+    .stdout;
+    let report = Vec::from_iter(report.split_whitespace()).join(" ");
+    for word in ["ok", "unsafe", "half done", "n/a"] {
+        assert!(report.contains(&format!(" {word} ")) && report.contains(&format!(" {word}: ")), "{word}: {report}");
+    }
 }

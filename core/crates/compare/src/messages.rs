@@ -14,6 +14,7 @@ impl FailureMode {
         match self {
             FailureMode::CrashHolding => tr!("column" => "crash"),
             FailureMode::CrashMidCall => tr!("column" => "crash between commands"),
+            FailureMode::Error => tr!("column" => "an error"),
             FailureMode::DelayRelease => tr!("column" => "late release"),
             FailureMode::LongWork => tr!("column" => "slow work"),
             FailureMode::Pause => tr!("column" => "GC pause"),

@@ -127,7 +127,15 @@ impl Condition {
 
     /// Returns whether a reader takes two conditions for one: the file's own, or the same kind of trouble.
     pub(super) fn is_like(self, other: Condition) -> bool {
-        let family = |condition: Condition| condition.mode().map(Family::of);
+        let family = |condition: Condition| {
+            condition.mode().map(Family::of).map(|family| match family {
+                // Both end a request at some step.
+                Family::Error => Family::Crash,
+                // For data on the lock's server, a partition is the outage.
+                Family::Dependency => Family::Network,
+                other => other,
+            })
+        };
         self.is_expected() == other.is_expected() && family(self) == family(other)
     }
 

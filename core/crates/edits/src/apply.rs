@@ -2,7 +2,7 @@
 
 use locklab_application::Reaction;
 use locklab_history::time::Span;
-use locklab_scenario::{ClientSettings, Scenario};
+use locklab_scenario::{ClientSettings, Scenario, ThirdPartySettings};
 
 use super::{Design, Edit, keys, rows, steps, triggers};
 
@@ -84,7 +84,10 @@ impl Design {
             Edit::ForUpdate => self.edit_writers(&|client| steps::read_for_update(client, old)),
             Edit::Transaction => self.add_transaction(old),
             Edit::WriteKey => self.add_write_keys(),
-            Edit::CallKey => self.scenario.third_party.idempotency_key |= old.has_call(),
+            Edit::CallKey if old.has_call() => {
+                self.scenario.third_party = ThirdPartySettings { idempotency_key: true, is_stated_without_key: false };
+            }
+            Edit::CallKey => {}
             Edit::KeyFromData(name) if old.third_party.idempotency_key => self.name_operations_after(name.clone()),
             Edit::KeyFromData(_) => {}
             Edit::Redelivery => self.add_redelivery(old),

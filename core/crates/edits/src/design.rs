@@ -153,6 +153,11 @@ impl Design {
         self.any_kind(ResourceKind::has_shared_runs)
     }
 
+    /// Returns whether a `call` stands for the job itself, because the file speaks of no third party.
+    pub fn is_call_the_job(&self) -> bool {
+        self.is_job() && self.scenario.third_party == Default::default()
+    }
+
     /// Returns the time that the slowest call takes.
     pub fn longest_call(&self) -> Span {
         self.writers().map(ClientSettings::longest_call).max().unwrap_or_default()

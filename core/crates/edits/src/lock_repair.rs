@@ -77,16 +77,31 @@ impl Design {
         self.lock_with(&extend(&source, &self.stored_lease(&source)?)?)
     }
 
+    /// Returns designs that may lack a defect of the lock. Nothing has tested whether they do.
+    pub fn repairs(&self, defect: &RootCause) -> impl Iterator<Item = Design> {
+        let sound = variant(&self.lock, Ability::Soundness).map(|lock| self.with_repaired(&lock));
+        sound.into_iter().chain(is_patchable(&self.lock).then(|| self.patches(defect)).into_iter().flatten())
+    }
+
+    fn patches(&self, defect: &RootCause) -> impl Iterator<Item = Design> {
+        let source = Source::new(&self.lock.source);
+        let target = Defect { kind: defect.kind, operation: defect.operation, lines: &defect.lines };
+        let texts = self.stored_lease(&source).map(|lease| locklab_patch::repairs(&source, &lease, target));
+        let patched = texts.into_iter().flatten().filter_map(|text| Some(self.with_repaired(&self.lock_with(&text)?)));
+        // A lock that no longer works shows no defect either.
+        patched.filter(|patched| patched.stored_lease(&Source::new(&patched.lock.source)).is_some())
+    }
+
+    fn with_repaired(&self, lock: &LockSpec) -> Design {
+        let mut repaired = self.clone();
+        repaired.modify_lock(Some(lock));
+        repaired
+    }
+
     /// Applies the first patch that removes `defect`, and brings none of the `removed` back. Also returns the defects
     /// that are left.
     fn without(&self, defect: &RootCause, removed: &[RootCause]) -> Option<(Design, Vec<RootCause>)> {
-        let source = Source::new(&self.lock.source);
-        let target = Defect { kind: defect.kind, operation: defect.operation, lines: &defect.lines };
-        locklab_patch::repairs(&source, &self.stored_lease(&source)?, target).iter().find_map(|text| {
-            let mut patched = self.clone();
-            patched.modify_lock(Some(&self.lock_with(text)?));
-            // A lock that no longer works shows no defect either.
-            patched.stored_lease(&Source::new(&patched.lock.source))?;
+        self.patches(defect).find_map(|patched| {
             let left = patched.defects_to_repair();
             let is_gone = |old| !left.iter().any(|new| is_same_defect(old, new));
             removed.iter().chain([defect]).all(is_gone).then_some((patched, left))

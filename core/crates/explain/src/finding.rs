@@ -12,7 +12,7 @@ use locklab_i18n::{Text, tr};
 use serde::{Deserialize, Serialize};
 
 use super::trace::{Call, LockOperation, Trace};
-use super::{Cause, CauseClass, CauseKind, Rule, advice};
+use super::{Absence, Cause, CauseClass, CauseKind, Rule, advice};
 use crate::statement::Statement;
 
 /// A broken rule of the contract, or a circumstance that explains violations.
@@ -97,7 +97,7 @@ pub struct TracedCause<'a> {
     /// One sentence that states the cause.
     pub claim: Statement,
     /// A second sentence for [`Why`](crate::Why), which has no room for more.
-    pub detail: Option<Text>,
+    pub detail: Option<Statement>,
     /// The cited commands, in order.
     pub calls: Vec<Call<'a>>,
     /// A remedy that replaces the usual one for the kind.
@@ -117,7 +117,7 @@ impl CauseKind {
             event,
             client: None,
             lease: None,
-            claim: claim.into(),
+            claim: claim.into().about([event]),
             detail: None,
             calls: Vec::new(),
             fix: None,
@@ -155,14 +155,25 @@ impl<'a> TracedCause<'a> {
     }
 
     /// Adds a sentence to the claim.
-    pub fn adding(self, sentence: Text) -> TracedCause<'a> {
-        let claim = Statement { exact: join(&self.claim.exact, &sentence), ..self.claim };
+    pub fn adding(self, sentence: impl Into<Statement>) -> TracedCause<'a> {
+        let sentence = sentence.into().about([self.event]);
+        let claim = Statement { exact: join(&self.claim.exact, &sentence.exact), ..self.claim };
         TracedCause { claim, detail: self.detail.or(Some(sentence)), ..self }
     }
 
     /// Records that the claim names the faults at these positions.
     pub fn naming(self, faults: impl IntoIterator<Item = usize>) -> TracedCause<'a> {
         TracedCause { claim: self.claim.naming(faults), ..self }
+    }
+
+    /// Records that the claim also speaks of the events at these positions.
+    pub fn about(self, events: impl IntoIterator<Item = usize>) -> TracedCause<'a> {
+        TracedCause { claim: self.claim.about(events), ..self }
+    }
+
+    /// Records what the claim says did not happen.
+    pub fn lacking(self, absences: impl IntoIterator<Item = Absence>) -> TracedCause<'a> {
+        TracedCause { claim: self.claim.lacking(absences), ..self }
     }
 
     /// Makes this a defect if `is_serious`, and otherwise a warning.

@@ -2,7 +2,8 @@
 //!
 //! `trace` links each lease to the commands that created, changed and ended it, and `contract` checks the rules on it.
 //! `cause` follows the links backwards from each violation to a broken rule or a fault. All read only the history, so
-//! they also work for real programs. Every sentence must follow from the history, and none retells the run.
+//! they also work for real programs. Every sentence must follow from the history, and none retells the run. One
+//! that [`Why`] prints carries its [`Evidence`].
 //!
 //! Only a broken rule comes with advice. The remedy for any other [`Cause`] takes simulations: see
 //! `locklab_edits::fix`.
@@ -16,6 +17,9 @@ mod cause;
 
 mod contract;
 pub use contract::Rule;
+
+mod evidence;
+pub use evidence::{Absence, Action, Evidence};
 
 pub mod fault_wording;
 
@@ -36,7 +40,7 @@ mod trace;
 mod unstarted;
 
 mod why;
-pub use why::Why;
+pub use why::{Clause, Why};
 
 use locklab_checker::Report;
 use locklab_history::History;
@@ -64,6 +68,12 @@ impl Explanation {
         self.causes.iter().find(|cause| cause.kind == kind && cause.properties.contains(&property))
     }
 
+    /// Returns the indices of the events that it speaks of, which a table of the run must show.
+    pub fn cited_events(&self) -> impl Iterator<Item = usize> {
+        let of_causes = self.causes.iter().flat_map(|cause| cause.commands.iter().chain([&cause.event]));
+        of_causes.chain(self.why.clauses().flat_map(|clause| &clause.evidence.events)).copied()
+    }
+
     /// Returns the whole explanation as labeled paragraphs: *Why*, and then the root causes.
     pub fn texts(&self) -> Vec<Text> {
         let why = self.why.text().map(|text| (tr!("Why"), text));
@@ -83,7 +93,8 @@ pub fn explain(history: &History, report: &Report) -> Explanation {
         .explain_worst()
         .unwrap_or_else(|| Why::new(None, obstacle::explain(&trace, report).or_else(|| degradations.next())));
     let safeguard = report.passes().then(|| safeguard::explain(&trace, report)).flatten();
-    Explanation { causes, why: why.with(degradations.next()).with(safeguard.map(Into::into)) }
+    let why = why.with(degradations.next()).with(safeguard).proved_by(history, report.end_of_proof(history));
+    Explanation { causes, why }
 }
 
 /// Returns the causes of the violations in `report`: one per kind and operation. The causes of damage to the data

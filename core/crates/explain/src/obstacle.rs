@@ -23,10 +23,12 @@ pub fn explain(trace: &Trace, report: &Report) -> Option<Statement> {
     let failure = report.failed_requests.first().map(|failure| &failure.obstacle);
     let error = failure.filter(|obstacle| obstacle.kind == Some(ViolationKind::Error));
     let slow_poll = || LockWait::slowest_poll(&LockWait::find_all(trace.history));
-    error
-        .and_then(|obstacle| store_error(trace, *obstacle.clients.first()?, obstacle.effect))
-        .or_else(|| Some(explain_slow_poll(trace, slow_poll()?)))
-        .map(Statement::from)
+    error.and_then(|it| Some(Statement::at(it.event, store_error(trace, *it.clients.first()?, it.effect)?))).or_else(
+        || {
+            slow_poll()
+                .map(|poll| Statement::at(poll.end.min(trace.history.events.len() - 1), explain_slow_poll(trace, poll)))
+        },
+    )
 }
 
 /// Says that a watchdog does not notice what becomes of the work.

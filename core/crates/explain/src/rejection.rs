@@ -35,13 +35,13 @@ impl<'t> Reason<'t> {
 /// Gives the first reason for which an operation was rejected that is not among the `causes`.
 pub fn explain(trace: &Trace, report: &Report, causes: &[RootCause]) -> Option<Statement> {
     let is_told = |property| causes.iter().any(|cause| cause.properties.contains(&property));
-    let reason = given_up(trace, report).find_map(|request| match Reason::of(trace, report, request) {
+    let reason = |request| match Reason::of(trace, report, request) {
         Reason::LeaseEnded(_) if !is_told(Property::MutualExclusion) => Some(describe_late(trace, request)),
         Reason::TokenTooLow(violation) => describe_low_token(trace, violation),
         Reason::Conflict if !is_told(Property::NoFailedRequest) => Some(describe_conflict(trace, request)),
         Reason::LeaseEnded(_) | Reason::Conflict => None,
-    });
-    reason.map(Statement::from)
+    };
+    given_up(trace, report).find_map(|request| Some(Statement::at(request.position, reason(request)?)))
 }
 
 /// Returns the rejected requests of the operations that failed, and of the runs of a job that were missed.

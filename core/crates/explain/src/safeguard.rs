@@ -5,10 +5,11 @@ use locklab_history::wire::{ClientId, Reply};
 use locklab_history::{Access, FaultEvent, GrantEnd, Lease, Machine, MessageFault, NEVER, Outcome, Phase, ServiceKind};
 use locklab_i18n::{Text, tr};
 
-use crate::trace::{Call, Trace, TracedFault};
+use crate::statement::Statement;
+use crate::trace::{Call, Request, Trace, TracedFault};
 
 /// Returns one sentence, about the last line of defense that the run needed.
-pub fn explain(trace: &Trace, report: &Report) -> Option<Text> {
+pub fn explain(trace: &Trace, report: &Report) -> Option<Statement> {
     let has_lock_failed =
         [Property::NoOverrun, Property::MutualExclusion].into_iter().any(|it| report.verdict(it).is_violated());
     if !has_lock_failed && trace.faults(0..NEVER).next().is_none() {
@@ -18,7 +19,7 @@ pub fn explain(trace: &Trace, report: &Report) -> Option<Text> {
     if check.is_some() || has_lock_failed {
         return check;
     }
-    let defense = trace.faults(0..NEVER).find_map(|fault| match *fault.event {
+    let defense = |fault: TracedFault| match *fault.event {
         FaultEvent::Promoted { .. } => wait_for_replicas(trace, fault),
         FaultEvent::Crashed { .. } => freed_lock(trace, fault),
         FaultEvent::Paused { .. } | FaultEvent::ClockJumped { .. } => lasting_lease(trace, fault),
@@ -27,23 +28,25 @@ pub fn explain(trace: &Trace, report: &Report) -> Option<Text> {
         }
         FaultEvent::Request { client, fault: MessageFault::Delayed(_), .. } => late_release(trace, client, fault),
         _ => None,
-    });
-    defense.or_else(|| trace.faults(0..NEVER).find_map(|fault| outlasted_outage(trace, fault)))
+    };
+    let first = |explain: &dyn Fn(TracedFault) -> Option<Text>| {
+        trace.faults(0..NEVER).find_map(|fault| Some(Statement::at(fault.position, explain(fault)?)))
+    };
+    first(&defense).or_else(|| first(&|fault| outlasted_outage(trace, fault)))
 }
 
-fn rejected_write(trace: &Trace) -> Option<Text> {
-    let mut effects = trace.requests(0..NEVER).map(|request| request.effect);
-    let rejected = effects.find(|it| it.access != Access::Read && matches!(it.outcome, Outcome::Rejected { .. }))?;
-    Some(tr!(
-        "In the store, {guard} rejected {name}'s write.",
-        guard = trace.header.resource_of(rejected.cell).guard.wording().title,
-        name = trace.name(rejected.client)
-    ))
+fn rejected_write(trace: &Trace) -> Option<Statement> {
+    let Request { position, effect } = trace.requests(0..NEVER).find(|Request { effect, .. }| {
+        effect.access != Access::Read && matches!(effect.outcome, Outcome::Rejected { .. })
+    })?;
+    let (guard, name) = (trace.header.resource_of(effect.cell).guard.wording().title, trace.name(effect.client));
+    Some(Statement::at(position, tr!("In the store, {guard} rejected {name}'s write.", guard, name)))
 }
 
-fn ignored_repeat(trace: &Trace) -> Option<Text> {
+fn ignored_repeat(trace: &Trace) -> Option<Statement> {
     let repeat = trace.requests(0..NEVER).find(|request| matches!(request.effect.outcome, Outcome::Repeated(_)))?;
-    Some(tr!("The idempotency key made {name}'s repeat harmless.", name = trace.name(repeat.effect.client)))
+    let name = trace.name(repeat.effect.client);
+    Some(Statement::at(repeat.position, tr!("The idempotency key made {name}'s repeat harmless.", name)))
 }
 
 /// Finds that the last lock that the old master granted was followed by a `WAIT`, and what came of that.

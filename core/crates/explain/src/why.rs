@@ -1,81 +1,92 @@
-//! The cause of a run's outcome, in at most two sentences.
+//! The cause of a run's outcome, in a few sentences that each carry their evidence.
 
 use locklab_checker::Property;
+use locklab_history::History;
 use locklab_i18n::Text;
 use serde::{Deserialize, Serialize};
 
-use crate::CauseKind;
 use crate::finding::join;
 use crate::statement::Statement;
+use crate::{CauseKind, Evidence};
 
 /// Why a run failed or, for one that passed, what its faults did and why they did no harm. Empty if that is not known.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Why {
     /// The worst property that the run violates, and the kind of its cause.
     pub violation: Option<(Property, CauseKind)>,
-    cause: Option<Reason>,
-    context: Option<Context>,
+    /// The end of a lease that led to the cause. Nothing displaces it.
+    lapse: Option<Clause>,
+    cause: Option<Clause>,
+    detail: Option<Clause>,
 }
 
 /// One sentence of a [`Why`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Reason {
-    text: Text,
+pub struct Clause {
+    /// The sentence.
+    pub text: Text,
+    /// What it rests on.
+    pub evidence: Evidence,
     /// The positions of the faults that it names.
     faults: Vec<usize>,
 }
 
-/// The sentence beside the cause.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-enum Context {
-    Before(Reason),
-    After(Reason),
-}
-
 impl Why {
     pub(crate) fn new(violation: Option<(Property, CauseKind)>, cause: Option<Statement>) -> Why {
-        Why { violation, cause: cause.map(Reason::from), context: None }
+        Why { violation, cause: cause.map(Clause::from), ..Why::default() }
     }
 
-    /// Puts what led to the cause before it, if there is room.
-    pub(crate) fn after(self, origin: Option<Statement>) -> Why {
-        Why { context: self.context.or(origin.map(|it| Context::Before(it.into()))), ..self }
+    /// Puts the end of a lease before the cause.
+    pub(crate) fn after(self, lapse: Option<Statement>) -> Why {
+        Why { lapse: lapse.map(Clause::from), ..self }
     }
 
     /// Adds a second sentence, if there is room.
     pub(crate) fn with(self, detail: Option<Statement>) -> Why {
-        Why { context: self.context.or(detail.map(|it| Context::After(it.into()))), ..self }
+        if self.clauses().count() < 2 { Why { detail: self.detail.or(detail.map(Clause::from)), ..self } } else { self }
+    }
+
+    /// Drops each sentence that the history does not bear out by the event at `end`.
+    pub(crate) fn proved_by(mut self, history: &History, end: usize) -> Why {
+        for clause in [&mut self.lapse, &mut self.cause, &mut self.detail] {
+            clause.take_if(|clause| !clause.evidence.holds_in(history, end));
+        }
+        self
+    }
+
+    /// Drops the cause, because the harm is the same without it.
+    pub fn acquit(&mut self) {
+        (self.cause, self.detail) = (self.lapse.take(), None);
     }
 
     /// Adds a remark on the cause, if there is one and it leaves room.
     pub fn remark(&mut self, text: Text) {
-        if self.cause.is_some() {
-            self.context.get_or_insert(Context::After(Reason { text, faults: Vec::new() }));
+        if let Some(cause) = self.cause.as_ref().filter(|_| self.clauses().count() == 1) {
+            self.detail = Some(Clause { text, evidence: cause.evidence.clone(), faults: Vec::new() });
         }
     }
 
-    /// Makes sure that certain faults are named, if need be in place of the second sentence.
+    /// Makes sure that certain faults are named, if need be in place of a detail.
     ///
-    /// `describe` gets the indices of the fault events that are already named, and returns a sentence for the rest.
-    pub fn name_faults(&mut self, describe: impl Fn(&[usize]) -> Option<Text>) {
+    /// `describe` gets the indices of the fault events that are already named, and returns a sentence for the rest,
+    /// with their events.
+    pub fn name_faults(&mut self, describe: impl Fn(&[usize]) -> Option<(Text, Vec<usize>)>) {
         if describe(&Vec::from_iter(self.named_faults())).is_none() {
             return;
         }
-        let reason = |named: &[usize]| describe(named).map(|text| Reason { text, faults: Vec::new() });
-        match &self.cause {
-            Some(cause) => self.context = reason(&cause.faults).map(Context::After),
-            None => self.cause = reason(&[]),
-        }
+        let named = Vec::from_iter(self.lapse.iter().chain(&self.cause).flat_map(|it| it.faults.iter().copied()));
+        let clause = describe(&named).map(|(text, events)| Statement::from(text).about(events).into());
+        *(if self.cause.is_some() { &mut self.detail } else { &mut self.cause }) = clause;
     }
 
     /// Returns the indices of the fault events that the history alone shows to be the cause.
     pub fn named_faults(&self) -> impl Iterator<Item = usize> {
-        self.reasons().flat_map(|reason| reason.faults.iter().copied())
+        self.clauses().flat_map(|clause| clause.faults.iter().copied())
     }
 
-    /// Returns the sentences, of which there are at most two.
+    /// Returns the sentences. There are at most two, apart from one on a lease that ended.
     pub fn sentences(&self) -> impl Iterator<Item = &Text> {
-        self.reasons().map(|reason| &reason.text)
+        self.clauses().map(|clause| &clause.text)
     }
 
     /// Returns the sentences as a paragraph.
@@ -83,18 +94,14 @@ impl Why {
         self.sentences().cloned().reduce(|first, second| join(&first, &second))
     }
 
-    fn reasons(&self) -> impl Iterator<Item = &Reason> {
-        let reasons = match &self.context {
-            Some(Context::Before(origin)) => [Some(origin), self.cause.as_ref()],
-            Some(Context::After(detail)) => [self.cause.as_ref(), Some(detail)],
-            None => [self.cause.as_ref(), None],
-        };
-        reasons.into_iter().flatten()
+    /// Returns the sentences with their evidence.
+    pub fn clauses(&self) -> impl Iterator<Item = &Clause> {
+        [&self.lapse, &self.cause, &self.detail].into_iter().flatten()
     }
 }
 
-impl From<Statement> for Reason {
-    fn from(statement: Statement) -> Reason {
-        Reason { text: statement.plain, faults: statement.faults }
+impl From<Statement> for Clause {
+    fn from(statement: Statement) -> Clause {
+        Clause { text: statement.plain, evidence: statement.evidence, faults: statement.faults }
     }
 }

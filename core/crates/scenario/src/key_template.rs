@@ -27,8 +27,8 @@ pub enum Placeholder {
     Cell(Arc<str>),
     /// `{client}`: the client. The workers that get its redeliveries have its key.
     Client,
-    /// `{operation}`: the client's `operation`, or else its job, or else the client. With several
-    /// runs, the number of the run follows.
+    /// `{operation}`: the client's `operation`, or else its job or what it does on a schedule, or else the
+    /// client. With several runs, the number of the run follows.
     Operation,
 }
 

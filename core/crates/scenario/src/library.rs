@@ -30,7 +30,7 @@ pub fn find(name: &str) -> Option<&'static BuiltIn> {
 const CLASSIC_CASES: [(&str, &str); 10] = [
     ("setnx-del", "crash/holder-crash"),
     ("setnx-expire", "crash/between-setnx-and-expire"),
-    ("set-nx-ex", "release/deletes-next-holder"),
+    ("set-nx-ex", "release/del-after-long-work"),
     ("token-lua", "expiry/work-exceeds-ttl"),
     ("watchdog", "renewal/pause-suspends-watchdog"),
     ("failover", "failover/before-replication"),
@@ -74,6 +74,7 @@ const SCENARIOS: &[BuiltIn] = library! {
     "crash/between-setnx-and-expire"
     "crash/waiters-extend-lease"
     "crash/script-cache-flushed"
+    "release/del-after-long-work"
     "release/deletes-next-holder"
     "release/cascading-foreign-releases"
     "release/get-then-del"

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use locklab_history::time::Span;
 use locklab_history::wire::{Command, LockId};
 use locklab_history::{CellId, ClientStep};
 
@@ -141,8 +142,10 @@ impl Scenario {
         let name_of = |cell: CellId| self.cell(cell).map(|(name, _)| name);
         let operation = key.has(&Placeholder::Operation).then(|| {
             let stated = client.operation_name(&self.resources);
-            let series = stated.as_ref().or_else(|| name_of(self.job_of(client)?)).unwrap_or(&client.name);
             let has_several = self.clients.iter().any(|it| !it.slots_per_run(&self.lock.keys).is_empty());
+            let scheduled = (has_several && client.every > Span::ZERO).then_some(client.cell);
+            let series =
+                stated.as_ref().or_else(|| name_of(self.job_of(client).or(scheduled)?)).unwrap_or(&client.name);
             if has_several { format!("{series}-{run}").into() } else { series.clone() }
         });
         key.expand(|placeholder| {

@@ -361,6 +361,8 @@ pub enum Bound {
 pub struct ThirdPartySettings {
     /// Whether it records each call's idempotency key, and answers a repeat with success but without acting on it.
     pub idempotency_key: bool,
+    /// Whether the file has a `[third_party]` without such a key. A job's call is then more than the job itself.
+    pub is_stated_without_key: bool,
 }
 
 /// The configuration of one client.

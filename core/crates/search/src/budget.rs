@@ -2,7 +2,7 @@
 
 use locklab_history::MessageFault;
 use locklab_history::time::Span;
-use locklab_scenario::{Fault, FaultKind, MessageDirection, Scenario, Topology};
+use locklab_scenario::{Fault, FaultKind, MessageDirection, Scenario, Topology, Trigger};
 use locklab_simulator::{BudgetError, FaultBudget, FaultClass, MAX_FAULTS_PER_CLASS};
 
 use super::messages;
@@ -17,10 +17,15 @@ pub fn scenario_budget(scenario: &Scenario) -> Result<FaultBudget, BudgetError> 
     let implied_servers = scenario.lock.spec().map(|lock| Topology::default_for(&lock));
     let keeps_data = scenario.servers.is_durable(scenario.servers.topology.as_ref().or(implied_servers.as_ref()));
     let lock_server_has_data = scenario.lock.spec().is_some_and(|lock| scenario.is_resource_colocated(&lock));
-    for fault in &scenario.faults {
-        let class = match fault.kind {
+    let is_lock_key = |key: &str| scenario.expanded_keys().iter().any(|lock| **lock == *key);
+    for (number, fault) in (1..).zip(&scenario.faults) {
+        let is_at_start = fault.at.trigger == Trigger::Start && fault.at.delay == Span::ZERO;
+        let class = match &fault.kind {
+            // Such a command prepares data, like the first value of a fencing counter.
+            FaultKind::Operator { command, .. } if is_at_start && !command.arg(1).is_none_or(is_lock_key) => continue,
             FaultKind::Slow { .. } if lock_server_has_data => FaultClass::SlowDependency,
-            _ => fault_class(fault, keeps_data).ok_or_else(messages::unsupported_fault)?,
+            _ => fault_class(fault, keeps_data)
+                .ok_or_else(|| messages::unsupported_fault(number, fault.kind.fault_type()))?,
         };
         budget = budget.with(class, (budget.count(class) + 1).min(MAX_FAULTS_PER_CLASS));
     }

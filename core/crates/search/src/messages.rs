@@ -136,9 +136,9 @@ fn unavailable_faults() -> impl Iterator<Item = FaultType> {
     FaultType::ALL.into_iter().filter(|fault| FaultClass::ALL.iter().all(|class| class.case().0 != *fault))
 }
 
-pub(super) fn unsupported_fault() -> BudgetError {
+pub(super) fn unsupported_fault(number: u32, kind: FaultType) -> BudgetError {
     BudgetError {
-        message: tr!("this scenario has a kind of fault that the search cannot inject"),
+        message: tr!("the search cannot inject fault {number} of this scenario (`{kind}`)", number, kind = kind.name()),
         hint: tr!(
             "choose the faults explicitly, such as --faults pause=1; supported kinds: {all}",
             all = Text::list(FaultClass::ALL.map(FaultClass::name))

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use locklab_application::Worker;
 use locklab_history::time::{EPOCH, LocalClock, Span, Time, add_span};
 use locklab_history::wire::{ClientId, Command, NodeId};
-use locklab_history::{CellId, ClientInfo, ClientStep, Header, Machine, OperationId, Schedule};
+use locklab_history::{CellId, ClientInfo, ClientStep, Header, Machine, OperationId, Schedule, UnlockOn};
 use locklab_i18n::{Text, tr};
 use locklab_locks::{
     AnyLockClient, Capability, HolderRule, Identity, LockClient, LockParameter, LockSpec, Params, ServerRequirement,
@@ -262,7 +262,7 @@ impl Plan {
             faults: scenario.faults.clone(),
             time_limit: scenario.time_limit,
             reorders_events: false,
-            errors_strike_locks: scenario.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Error { .. })),
+            errors_strike_locks: false,
             skips_attempts: false,
             has_sessions: topology == Topology::Database || spec.uses_redis_transactions(),
             params,
@@ -477,9 +477,16 @@ fn client_plan(
         threads.iter().map(|id| global_start(&scenario.clients[usize::from(id.0)])).fold(Time::NEVER, Time::min);
     let start_delay = global_start(client).since(starts);
     let transaction_holds_lock = matches!(data.database, Some(Machine::Node(_))) && spec.is_transaction_scoped();
+    // The rollback that follows an error ends a transaction's lock.
+    let steps = client.steps.iter().map(|step| match *step {
+        ClientStep::Unlock { slot, cancel, on: UnlockOn::Success } if spec.is_transaction_scoped() => {
+            ClientStep::Unlock { slot, cancel, on: UnlockOn::Always }
+        }
+        step => step,
+    });
     let plan = locklab_application::WorkerPlan {
         name: client.name.clone(),
-        steps: client.steps.clone(),
+        steps: steps.collect(),
         runs: client.runs,
         every: client.every,
         schedule_shift: EPOCH + client.starts.0 as i64 - add_span(clock.read(starts).monotonic, start_delay),

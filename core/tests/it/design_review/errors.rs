@@ -3,7 +3,7 @@
 use locklab_core::api::{self, RunSpec, ScenarioSource};
 use locklab_core::checker::{Harm, RunVerdict};
 use locklab_core::compare::FailureMode;
-use locklab_core::design_review::{DesignReport, TestBed, Verdict};
+use locklab_core::design_review::{DesignReport, DesignRequest, TestBed, Verdict, review_design};
 use locklab_core::edits::Edit;
 use locklab_core::edits::fix::{Problem, TrialRun, find_for_run};
 use locklab_core::scenario::library;
@@ -145,4 +145,34 @@ fn no_assumed_timeout_cuts_a_slow_call_short() {
         let test_bed = TestBed::new(system(&scenario)).unwrap();
         assert!(!test_bed.evaluate(FailureMode::DropReply.into()).has(Harm::MissedRun), "{lock}");
     }
+}
+
+fn built_in(name: &str) -> ScenarioSource {
+    ScenarioSource::new(name, library::find(name).unwrap().text)
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn damage_that_a_stuck_lock_hides_does_not_refute_the_remedy() {
+    let file = "title = 't'\nlock = { kind = 'redisson', wait = '5s' }\nresource = { kind = 'stock', initial = 5, stored_in = 'mysql' }\n\
+                client = [{ name = 'buyer', count = 2, steps = ['lock', 'read', '100ms', 'write', 'unlock on=success'] }]";
+    let review = review_design(&DesignRequest::new(RunSpec::new(ScenarioSource::new("t", file)))).unwrap();
+    assert!(advice(&review).1.contains(&"unlock"), "{:?}", advice(&review));
+}
+
+#[test]
+fn the_rollback_after_an_error_ends_the_lock_of_a_transaction() {
+    for (lock, expected) in [("advisory-xact", false), ("for-update", false), ("advisory", true)] {
+        let spec =
+            RunSpec { lock: Some(lock.to_owned()), ..RunSpec::new(built_in("application/unlock-outside-finally")) };
+        assert_eq!(api::run(&spec).unwrap().verdict() == Some(RunVerdict::LockStuck), expected, "{lock}");
+    }
+}
+
+#[test]
+fn hosts_on_one_schedule_share_the_key_of_each_run() {
+    let file = "title = 't'\nlock = { kind = 'token-lua', key = 'cron:{operation}', ttl = '10m', wait = '0s' }\n\
+                resource.kind = 'work'\n\
+                client = [{ name = 'host', count = 2, every = '1h', runs = 3, steps = ['lock', '5s', 'unlock'] }]";
+    assert_eq!(verdict(ScenarioSource::new("t", file), &[]), RunVerdict::NoDamage);
 }

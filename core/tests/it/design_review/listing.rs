@@ -55,6 +55,11 @@ fn program<'c>(code: &'c DesignCode, client: &str, absent: char) -> Option<Vec<&
     Some(program.diff.english().lines().filter(|line| !line.starts_with(absent)).map(|line| &line[2..]).collect())
 }
 
+/// A plain `unlock` is in a `finally` block, which only the edit that puts it there spells out.
+fn without_try(lines: Vec<&str>) -> Vec<&str> {
+    lines.into_iter().filter(|line| *line != "try:").map(|line| line.trim_start_matches("finally: ")).collect()
+}
+
 /// Returns the words that follow one of `keywords`.
 fn tables<'t>(lines: impl IntoIterator<Item = &'t str>, keywords: &[&str]) -> Vec<&'t str> {
     let statements = lines.into_iter().filter_map(|line| line.split("--").next());
@@ -70,7 +75,7 @@ fn assert_agrees(current: &Design, design: &Design) {
     for (name, members) in design.scenario.client_groups() {
         for (alone, absent) in [(&old, '+'), (&new, '-')] {
             if let Some(expected) = program(alone, name, absent).filter(|_| program(&code, name, absent).is_some()) {
-                assert_eq!(program(&code, name, absent), Some(expected), "{context}");
+                assert_eq!(program(&code, name, absent).map(without_try), Some(without_try(expected)), "{context}");
             }
         }
         let Some(lines) = program(&code, name, '-') else { continue };

@@ -72,9 +72,9 @@ fn a_dead_holders_lease_is_no_excuse_for_a_lost_message() {
 
 #[test]
 #[ignore = "slow; run by cargo xtask test slow"]
-fn the_crash_that_loses_a_message_comes_before_rarer_damage() {
+fn the_error_that_loses_a_message_comes_before_rarer_damage() {
     let review = review_design(&DesignRequest::new(RunSpec::new(input!("kept-marker")))).unwrap();
-    assert!(summary(&review).ends_with("a client crash can lose a message from the queue"), "{}", summary(&review));
+    assert!(summary(&review).ends_with("an error in a step can lose a message from the queue"), "{}", summary(&review));
 }
 
 #[test]

@@ -493,7 +493,7 @@ fn a_fix_that_only_lets_a_leaked_lock_expire_says_so() {
 #[test]
 fn a_server_whose_clock_runs_fast_is_named() {
     let answer = answer(&format!("clocks.redis = '50%'\n{}", with_rival("kind = 'token-lua'", "starts = '1s'", "")));
-    assert!(answer.contains("redis's clock ran fast, so A's lease expired early"), "{answer}");
+    assert!(answer.contains("redis's clock ran fast, so A's 10 s lease expired early"), "{answer}");
 }
 
 const SPLIT_BRAIN: &str = "lock.kind = 'redisson'\nservers = { redis = 'sentinel', down_after = '5s' }

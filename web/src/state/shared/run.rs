@@ -274,8 +274,7 @@ impl ShownRun {
 
     /// Returns the table of the run, as `locklab review` prints it, for lines of this many characters.
     pub fn table(&self, language: Language, width: usize) -> String {
-        let causes = self.explanation.causes.iter();
-        let cited = Vec::from_iter(causes.flat_map(|cause| cause.commands.iter().chain([&cause.event])).copied());
+        let cited = Vec::from_iter(self.explanation.cited_events());
         Interleaving::new(&self.history, &self.report, &cited, RowDetail::Meaning).text(language, width).to_string()
     }
 

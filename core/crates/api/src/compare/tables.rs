@@ -92,7 +92,9 @@ impl CompareReport {
         };
         let untested = |reason| CellVerdict::NotTested { reason };
         let words = [
+            (CellVerdict::Safe, tr!("ok: no test failed.")),
             (CellVerdict::Corrupted, unsafe_means),
+            (CellVerdict::HalfDone, tr!("half done: an operation has only some of its effects.")),
             (CellVerdict::Duplicate, tr!("duplicate: work is wasted.")),
             (untested(Untested::FailsWithoutFault), tr!("-: it fails without the fault.")),
             (CellVerdict::Stuck, tr!("stuck: until an operator steps in.")),
@@ -100,8 +102,13 @@ impl CompareReport {
             (CellVerdict::Unavailable, tr!("outage: until the fault ends.")),
             (CellVerdict::Rejected, tr!("rejected: no damage, but a request fails (fencing has no retry).")),
             (untested(Untested::OnlyDataStore), tr!("not tested: the data's own store.")),
+            (CellVerdict::Unknown, tr!("unknown: a run was undecided, or was not made.")),
         ];
         let mut sentences = Vec::from_iter(words.into_iter().filter(|it| verdicts.contains(&&it.0)).map(|it| it.1));
+        let is_explained = [Untested::FailsWithoutFault, Untested::OnlyDataStore];
+        if verdicts.iter().any(|it| matches!(it, CellVerdict::NotTested { reason } if !is_explained.contains(reason))) {
+            sentences.push(tr!("not tested: no run had the fault; -v says why."));
+        }
         if verdicts.iter().any(|verdict| matches!(verdict, CellVerdict::NotApplicable { .. })) {
             sentences.push(tr!("n/a: cannot happen here."));
         }

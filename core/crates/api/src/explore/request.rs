@@ -27,6 +27,9 @@ pub struct ExploreRequest {
     pub properties: Vec<Property>,
     /// If the search is divided among machines (shards), the number of states after which they split the work.
     pub split_after: u64,
+    /// Whether the lock is searched only because the scenario has an `[expect]` table for it.
+    #[serde(default)]
+    pub is_for_comparison: bool,
 }
 
 impl ExploreRequest {
@@ -42,6 +45,7 @@ impl ExploreRequest {
             clients: None,
             properties: Vec::new(),
             split_after: Self::DEFAULT_SPLIT_AFTER,
+            is_for_comparison: false,
         }
     }
 
@@ -61,7 +65,9 @@ impl ExploreRequest {
             let budget = self.faults.or_else(|| scenario_budget(&scenario).ok()).unwrap_or_default();
             Search::new(&scenario, &lock, budget, &[])?;
             let spec = RunSpec { lock: Some(lock.name.to_string()), ..self.spec.clone() };
-            Ok(ExploreRequest { spec, ..self.clone() })
+            let is_for_comparison =
+                lock_names.is_empty() && loaded.scenario.lock.spec().is_none_or(|own| own.name != lock.name);
+            Ok(ExploreRequest { spec, is_for_comparison, ..self.clone() })
         });
         Ok(requests.collect())
     }

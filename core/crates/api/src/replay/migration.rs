@@ -8,7 +8,9 @@ use super::{Checksum, ReplayCode, ScenarioRef};
 ///
 /// A code has the checksum of its scenario's text, and so finds the file that it was made from. Any other edit of a
 /// built-in scenario leaves its run alone, and needs no entry.
-const FORMER_SCENARIOS: [(&str, &str); 9] = [
+const FORMER_SCENARIOS: [(&str, &str); 11] = [
+    ("crash/between-setnx-and-expire", include_str!("former/caefc466/between-setnx-and-expire.toml")),
+    ("crash/between-setnx-and-expire", include_str!("former/83f6ae26b/between-setnx-and-expire.toml")),
     ("etcd/paused-holder", include_str!("former/caefc466/etcd-paused-holder.toml")),
     ("etcd/paused-holder", include_str!("former/83f6ae26b/etcd-paused-holder.toml")),
     ("fencing/stale-token-rejected", include_str!("former/caefc466/stale-token-rejected.toml")),

@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use locklab_checker::{Completion, Property, Report, Verdict};
+use locklab_edits::Design;
 use locklab_explain::{CauseKind, RootCause, Why, root_causes};
 use locklab_history::time::Time;
 use locklab_history::{EndReason, Environment, Header, History, OperationOutcome};
@@ -60,12 +61,21 @@ struct Experiment {
 }
 
 /// Fills in the trigger of each root cause of `run`, and has the *Why* of a failure name its faults. `run` executed
-/// `plan`.
-pub(super) fn add_triggers(run: &mut CheckedRun, scenario: &Scenario, plan: &Plan, choices: &ChoiceSpec) {
+/// `plan`, `time_scale` times as fast.
+pub(super) fn add_triggers(
+    run: &mut CheckedRun,
+    scenario: &Scenario,
+    plan: &Plan,
+    choices: &ChoiceSpec,
+    time_scale: u64,
+) {
     if run.report.violations.is_empty() && !run.report.run_verdict.is_failure() {
         return;
     }
     let time_limit = plan.time_limit.or_else(|| time_for_reruns(&run.history));
+    if is_same_with_repair(run, scenario, plan, choices) {
+        run.explanation.why.acquit();
+    }
     let original = &run.report;
     let rerun_within = |scenario: &Scenario, budget: &mut u64| {
         let lock = &plan.lock;
@@ -89,7 +99,7 @@ pub(super) fn add_triggers(run: &mut CheckedRun, scenario: &Scenario, plan: &Pla
         && scenario.faults.len() <= MAX_RERUNS
         && (!is_live || unchanged.as_ref().and_then(fails_alike) == Some(true));
     let needed = can_blame.then(|| {
-        needed_faults(run, &scenario.faults, |faults| {
+        needed_faults(run, &scenario.faults, time_scale, |faults| {
             fails_alike(&rerun_within(&Scenario { faults, ..scenario.clone() }, &mut budget_for_why)?)
         })
     });
@@ -113,8 +123,27 @@ pub(super) fn add_triggers(run: &mut CheckedRun, scenario: &Scenario, plan: &Pla
         }
     }
     if let Some(needed) = needed.flatten().filter(|_| !scenario.faults.is_empty()) {
-        faults::name_needed(run, &needed);
+        faults::name_needed(run, &faults::scaled(&needed, time_scale));
     }
+    faults::name_lag(run, plan, time_scale);
+}
+
+/// Returns whether *Why* blames a defect of the lock, although the run has the same headline once that is repaired.
+fn is_same_with_repair(run: &CheckedRun, scenario: &Scenario, plan: &Plan, choices: &ChoiceSpec) -> bool {
+    let defect =
+        run.explanation.main_cause().filter(|cause| cause.rule.is_some() && run.report.run_verdict.is_failure());
+    let Some(defect) = defect else { return false };
+    let rerun = |repaired: Design| {
+        let Plan { reorders_events, time_limit, .. } = *plan;
+        let plan = Plan { reorders_events, time_limit, ..Plan::new(&repaired.scenario, &repaired.lock).ok()? };
+        let mut history =
+            locklab_simulator::simulate(Arc::new(plan.clone()), choices.choices(), MAX_EVENTS).ok()?.history;
+        let report = locklab_simulator::check_run(&mut history, &plan, choices.choices());
+        let is_gone = root_causes(&history, &report).iter().all(|cause| cause.kind != defect.kind);
+        is_gone.then(|| report.headline(&history).text())
+    };
+    let headline = Design::new(scenario.clone(), plan.lock.clone()).repairs(defect).find_map(rerun);
+    headline == Some(run.report.headline(&run.history).text())
 }
 
 /// Returns a smallest set of faults with which the run `still_fails`: none of them can be left out. Returns `None` if
@@ -125,6 +154,7 @@ pub(super) fn add_triggers(run: &mut CheckedRun, scenario: &Scenario, plan: &Pla
 fn needed_faults(
     run: &CheckedRun,
     all: &[Fault],
+    time_scale: u64,
     mut still_fails: impl FnMut(Vec<Fault>) -> Option<bool>,
 ) -> Option<Vec<Fault>> {
     if all.is_empty() || still_fails(Vec::new())? {
@@ -132,7 +162,8 @@ fn needed_faults(
     }
     let mut kept = Vec::from_iter(0..all.len());
     let mut order = kept.clone();
-    order.sort_by_key(|index| faults::is_named(run, &all[*index]));
+    let scaled = faults::scaled(all, time_scale);
+    order.sort_by_key(|index| faults::is_named(run, &scaled[*index]));
     let select = |indices: &[usize]| Vec::from_iter(indices.iter().map(|index| all[*index].clone()));
     // A fault can be needed only to undo another, so go round until none can go.
     loop {

@@ -1,27 +1,50 @@
 //! Has the *Why* of a run name those of the scenario's faults that its cause does not.
 
-use locklab_explain::names;
+use locklab_explain::{Explanation, names};
 use locklab_history::time::Span;
-use locklab_history::{EventKind, FaultEvent, Header, History, Machine, MessageFault};
+use locklab_history::{Event, EventKind, FaultEvent, Header, History, Machine, MessageFault};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{Fault, FaultKind, MessageDirection};
+use locklab_simulator::Plan;
 
 use super::CheckedRun;
 
 /// Names the faults that a failure needs, or says that it needs none of the scenario's.
 pub(super) fn name_needed(run: &mut CheckedRun, needed: &[Fault]) {
+    let end = run.report.end_of_proof(&run.history);
     let CheckedRun { history, explanation, .. } = run;
     if needed.is_empty() && explanation.why.named_faults().next().is_none() {
         return explanation.why.remark(tr!("This also happens without the scenario's faults."));
     }
     explanation.why.name_faults(|named| {
         let rest = unnamed(needed, named, history);
-        let faults = list(&rest, &history.header)?;
+        let (faults, events) = list_recorded(&rest, &history.events[..=end], &history.header)?;
         Some(match rest.len() == needed.len() {
-            true => tr!("The trigger was that {faults}.", faults),
-            false => tr!("It also mattered that {faults}.", faults),
+            true => (tr!("The trigger was that {faults}.", faults), events),
+            false => (tr!("It also mattered that {faults}.", faults), events),
         })
     });
+}
+
+/// Gives the lag of the replica that a failover promoted. A history does not record it.
+pub(super) fn name_lag(run: &mut CheckedRun, plan: &Plan, time_scale: u64) {
+    let CheckedRun { history, explanation: Explanation { why, .. }, .. } = run;
+    let promoted = why.named_faults().find_map(|index| match history.events[index].kind {
+        EventKind::Fault(FaultEvent::Promoted { node }) => Some(node),
+        _ => None,
+    });
+    let Some(node) = promoted else { return };
+    let lag = Span(plan.nodes[usize::from(node.0)].lag.0 / time_scale);
+    if lag > Span::ZERO {
+        why.remark(tr!("Replication to {node} lagged by {lag}.", node = names::node(&history.header, node), lag));
+    }
+}
+
+/// Returns the faults with the times that they have in a run that was `time_scale` times as fast.
+pub(super) fn scaled(faults: &[Fault], time_scale: u64) -> Vec<Fault> {
+    let mut faults = faults.to_vec();
+    faults.iter_mut().for_each(|fault| fault.scale_down(time_scale));
+    faults
 }
 
 /// Names the faults of a run that has passed, unless its cause has the one that mattered.
@@ -29,8 +52,8 @@ pub(super) fn name_harmless(run: &mut CheckedRun, all: &[Fault]) {
     let CheckedRun { history, explanation, .. } = run;
     let all = Vec::from_iter(all.iter().map(|fault| &fault.kind));
     explanation.why.name_faults(|named| {
-        let faults = list(&all, &history.header).filter(|_| named.is_empty())?;
-        Some(tr!("In this run, {faults}.", faults))
+        let (faults, events) = list_recorded(&all, &history.events, &history.header).filter(|_| named.is_empty())?;
+        Some((tr!("In this run, {faults}.", faults), events))
     });
 }
 
@@ -52,12 +75,15 @@ fn unnamed<'a>(faults: &'a [Fault], named: &[usize], history: &History) -> Vec<&
     rest
 }
 
-/// Returns whether `event` can be the record of a fault. It knows only the events that a cause can name.
+/// Returns whether `event` can be the record of a fault.
 fn records(event: &FaultEvent, kind: &FaultKind) -> bool {
     let is_same_kind = match (event, kind) {
         (FaultEvent::Paused { duration: recorded, .. }, FaultKind::Pause { duration, .. }) => recorded == duration,
         (FaultEvent::ClockJumped { by: recorded, .. }, FaultKind::ClockJump { by, .. }) => recorded == by,
-        (FaultEvent::Request { fault: recorded, .. }, FaultKind::Message { fault, .. }) => recorded == fault,
+        (
+            FaultEvent::Request { fault: recorded, .. } | FaultEvent::Reply { fault: recorded, .. },
+            FaultKind::Message { fault, .. },
+        ) => recorded == fault,
         (FaultEvent::RenewalStarved { .. }, FaultKind::StarveRenewal { .. })
         | (FaultEvent::Partitioned { .. }, FaultKind::Partition { .. } | FaultKind::SilentPartition { .. })
         | (FaultEvent::Crashed { .. }, FaultKind::Crash { .. })
@@ -65,11 +91,22 @@ fn records(event: &FaultEvent, kind: &FaultKind) -> bool {
         | (FaultEvent::Down { .. } | FaultEvent::Up { .. }, FaultKind::Down { .. })
         | (FaultEvent::Promoted { .. }, FaultKind::Failover { .. } | FaultKind::Promote { .. })
         | (FaultEvent::ClockDrifted { .. }, FaultKind::ClockDrift { .. })
+        | (FaultEvent::Reset { .. }, FaultKind::Reset { .. })
+        | (FaultEvent::WritesRefused { .. }, FaultKind::RefuseWrites { .. })
+        | (FaultEvent::Slowed { .. }, FaultKind::Slow { .. })
+        | (FaultEvent::ScriptsFlushed { .. }, FaultKind::FlushScripts { .. })
         | (FaultEvent::Evicted { .. }, FaultKind::Evict { .. })
         | (FaultEvent::Operator { .. }, FaultKind::Operator { .. }) => true,
         _ => false,
     };
     is_same_kind && kind.machines().first() == Some(&event.machines().0)
+}
+
+/// Lists those of the `faults` that are among the `events`, and returns where each first is.
+fn list_recorded(faults: &[&FaultKind], events: &[Event], header: &Header) -> Option<(Text, Vec<usize>)> {
+    let position = |kind| events.iter().position(|it| matches!(&it.kind, EventKind::Fault(it) if records(it, kind)));
+    let (faults, events): (Vec<_>, _) = faults.iter().filter_map(|&kind| Some((kind, position(kind)?))).unzip();
+    Some((list(&faults, header)?, events))
 }
 
 /// Lists faults, if there are any. Those that are the same, or differ only in their server, share a clause.

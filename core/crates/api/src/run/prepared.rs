@@ -25,6 +25,7 @@ pub struct PreparedRun<'a> {
     plan: Arc<Plan>,
     /// The scenario that `plan` executes, if that has a [longer retry delay](crate::retry).
     shortened: Option<Scenario>,
+    time_scale: u64,
 }
 
 impl<'a> PreparedRun<'a> {
@@ -38,7 +39,12 @@ impl<'a> PreparedRun<'a> {
         // Recorded choices come from a search, where the order of simultaneous events is a choice point. A replay must
         // see the same choice points. All other runs order such events as in the scenario file.
         plan.reorders_events = matches!(choices, ChoiceSpec::Recorded(_));
-        Ok(PreparedRun { loaded, lock, choices, adapted, plan: Arc::new(plan), shortened: None })
+        Ok(PreparedRun { loaded, lock, choices, adapted, plan: Arc::new(plan), shortened: None, time_scale: 1 })
+    }
+
+    /// Tells that a live run is this many times as fast as the scenario.
+    pub fn with_time_scale(self, time_scale: u64) -> Self {
+        PreparedRun { time_scale, ..self }
     }
 
     /// Returns the scenario as the lock runs it.
@@ -88,9 +94,9 @@ impl<'a> PreparedRun<'a> {
             return self.loaded.result(self.lock, RunStatus::Checked(Box::new(run)));
         }
         // Rerun without each fault and setting, to tell which of them each root cause needs.
-        counterfactual::add_triggers(&mut run, executed, &self.plan, &self.choices);
+        counterfactual::add_triggers(&mut run, executed, &self.plan, &self.choices, self.time_scale);
         if run.report.passes() {
-            super::faults::name_harmless(&mut run, &executed.faults);
+            super::faults::name_harmless(&mut run, &super::faults::scaled(&executed.faults, self.time_scale));
         }
 
         run.fix = LazyFix::new(self.scenario(), self.lock, &self.choices, &run.history, &run.report);

@@ -238,16 +238,12 @@ impl CheckedRun {
     /// Lays out the timeline, with the violations highlighted and the evidence for their causes cited.
     pub fn scene(&self) -> Scene {
         let scene = locklab_view::scene(&self.history, Highlight::from_report(&self.report, &self.history.header));
-        scene.citing(self.cited_events())
+        scene.citing(self.explanation.cited_events())
     }
 
     /// Returns the run for a document, whose table then has this much detail.
     pub fn shown(&self, detail: RowDetail) -> ShownRun {
-        ShownRun::new(self.history.clone(), self.report.clone(), self.cited_events().collect(), detail)
-    }
-
-    fn cited_events(&self) -> impl Iterator<Item = usize> {
-        self.explanation.causes.iter().flat_map(|cause| cause.commands.iter().chain([&cause.event])).copied()
+        ShownRun::new(self.history.clone(), self.report.clone(), self.explanation.cited_events().collect(), detail)
     }
 
     /// Returns the command that repeats the run. `flags` is empty or starts with a space.

@@ -5,6 +5,7 @@
 
 mod defense;
 mod doubt;
+mod proof;
 mod violation;
 mod wait;
 mod work;
@@ -107,17 +108,20 @@ impl Report {
 
     /// Returns the violations that the first line of a failure is about, earliest first.
     ///
-    /// If that line counts them or adds them up, these are all of its property. Otherwise it names only the first.
+    /// If that line counts them or adds them up, these are all of its property that do the worst harm.
+    /// Otherwise it names only the first.
     pub fn leading_violations(&self, header: &Header) -> Vec<&Violation> {
         let is_leading = |property: &Property| self.verdict_of(*property, header) == Some(self.run_verdict);
         let Some(property) = self.violated_in_order(header).into_iter().find(is_leading) else { return Vec::new() };
         let is_counted = property.is_accounted()
             || matches!(property, Property::NoFailedRequest | Property::NoWastedWork | Property::NoOverlap);
-        self.verdict(property).violations().iter().take(if is_counted { usize::MAX } else { 1 }).collect()
+        let violations = self.verdict(property).violations();
+        let worst = violations.iter().map(|violation| violation.rank(header)).min();
+        let leading = violations.iter().filter(|violation| !is_counted || Some(violation.rank(header)) == worst);
+        leading.take(if is_counted { usize::MAX } else { 1 }).collect()
     }
 
-    /// Returns the violated properties by [rank](Violation::rank). Of those that do no harm, an unobtainable lock
-    /// comes first.
+    /// Returns the violated properties: an unobtainable lock first, and then by [rank](Violation::rank).
     fn violated_in_order(&self, header: &Header) -> Vec<Property> {
         let mut violations = Vec::from_iter(&self.violations);
         violations.sort_by_key(|violation| {

@@ -94,7 +94,10 @@ impl CompareJob {
         for (index, design) in self.designs.iter().enumerate() {
             let is_users = !design.lock.is_built_in() || (index == 0 && !self.request.is_standard());
             match row(design, &self.request.faults, parts.iter().copied().filter(|part| part.row == index)) {
-                Ok(row) => rows.push(row),
+                Ok(row) => {
+                    notes.extend(rows::unsent_repeat(design, &row, &self.request.faults));
+                    rows.push(row);
+                }
                 Err(reason) => {
                     let sentence = tr!("{name} cannot run: {reason}", name = design_name(design), reason);
                     if is_users {

@@ -1,7 +1,8 @@
 //! The designs of a comparison: the file's code with other locks and checks.
 
+use locklab_api::compare::CompareRow;
 use locklab_api::{Error, LoadedScenario};
-use locklab_compare::{Mechanism, Protection};
+use locklab_compare::{CellVerdict, FailureMode, Mechanism, Protection};
 use locklab_edits::wording::design_name;
 use locklab_edits::{Design, Edit};
 use locklab_history::{ClientStep, Guard};
@@ -56,6 +57,19 @@ pub(super) fn notes(own: &Design, designs: &[Design]) -> Vec<Text> {
     let moved =
         moved.then(|| tr!("With a lock outside your Redis, the data is on a server that never fails in these tests."));
     longer_leases.chain(moved).chain(last_item(own).map(|proviso| proviso.hint)).collect()
+}
+
+/// Says so if a row passes under a lost reply with a client that never sends a command to Redis again.
+pub(super) fn unsent_repeat(design: &Design, row: &CompareRow, faults: &[FailureMode]) -> Option<Text> {
+    let column = faults.iter().position(|fault| *fault == FailureMode::DropReply)?;
+    let is_sent_once = design.scenario.lock.connection_policy(&design.lock).resends == 0;
+    (row.cells[column].result.verdict == CellVerdict::Safe
+        && is_sent_once
+        && design.takes_lock()
+        && design.topology().is_redis())
+    .then(|| {
+        tr!("A pass under a lost reply assumes that the request is not sent again, unless the lock has `resends`.")
+    })
 }
 
 /// An update that the store computes needs no read, which would add a round trip to its price.

@@ -1,7 +1,6 @@
 //! Says what the tests of a design covered.
 
 use locklab_compare::FailureMode;
-use locklab_edits::wording::join_with_and;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::Topology;
 use locklab_scenario::{Persistence, StatedKeys};
@@ -33,7 +32,7 @@ pub(super) fn scope(review: &Review) -> Vec<Text> {
         locks_in_database.then(|| tr!("a failover of {database}", database = database_name(design))),
     ];
     let untested = Vec::from_iter(untested.into_iter().flatten());
-    sentences.extend((!untested.is_empty()).then(|| tr!("Not tested: {cases}.", cases = join_with_and(untested))));
+    sentences.extend((!untested.is_empty()).then(|| tr!("Not tested: {cases}.", cases = untested)));
     let keys = fixed_keys(design).filter(|_| review.verdict(review.current()) != Verdict::Broken);
     sentences.extend(keys.map(|clause| tr!("{result}.", result = clause.capitalized())));
     let keeps_key = design.minimum_hold().is_some() && !design.is_scheduled_job();

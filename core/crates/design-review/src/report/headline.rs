@@ -64,7 +64,10 @@ pub(super) fn safety(review: &Review, assessment: &Assessment) -> Text {
     } else if design.any_kind(ResourceKind::forbids_overlap) {
         tr!("{faults} makes two runs overlap", faults)
     } else if design.scenario.has_call() && !assessment.lacks_test_of_repeat() {
-        tr!("{faults} damages the data or makes the third party act twice", faults)
+        match design.is_call_the_job() {
+            true => tr!("{faults} damages the data or makes the job run twice", faults),
+            false => tr!("{faults} damages the data or makes the third party act twice", faults),
+        }
     } else if design.any_kind(ResourceKind::is_timed_job) {
         tr!("{faults} makes the job run twice", faults)
     } else if design.updated_resources().iter().all(|resource| resource.kind.sells_items()) {

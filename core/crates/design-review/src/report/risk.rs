@@ -96,6 +96,7 @@ pub(crate) fn harm_phrase(Failure { harm, trial, .. }: &Failure, design: &Design
         Harm::Damage(Target::Call) if violated.contains(&Property::NoCallIfRefused) => {
             tr!("make the third-party call for a request that is refused")
         }
+        Harm::Repeat(Target::Call) if design.is_call_the_job() => tr!("do the job twice"),
         Harm::Repeat(Target::Call) => tr!("repeat the third-party call"),
         Harm::Damage(Target::Call) => match design.updated_resources().into_iter().find(|it| it.kind.is_balance()) {
             Some(resource) => tr!("make third-party calls for more than {name} holds", name = data_name(resource)),

@@ -133,8 +133,14 @@ impl Review {
 
     /// Returns whether a failure of the fixed design still has the step's problem, or is graver than its test was.
     fn refutes(&self, failure: &Failure, step: &Step, fix: &Fix) -> Resumable<bool> {
+        // A lock that stays taken keeps the rival out, and so hides damage. Its test may be as grave as any.
+        let harm = step.risk.worst().harm;
+        let before = self.assessments[step.base].finding(failure.condition);
+        let was_hidden = harm.verdict() == RunVerdict::LockStuck
+            && before.is_some_and(|finding| finding.harms.keys().any(|it| it.is_like(harm)));
         // An edit changes the timing, and so which of several like tests shows a harm.
-        let tests = &Vec::from_iter(self.conditions.iter().copied().filter(|it| it.is_like(failure.condition)));
+        let is_comparable = |it: &Condition| was_hidden || it.is_like(failure.condition);
+        let tests = &Vec::from_iter(self.conditions.iter().copied().filter(is_comparable));
         let findings =
             tests.iter().chain([&Condition::NoFault]).filter_map(|it| self.assessments[step.base].finding(*it));
         let verdicts = findings.flat_map(|it| it.harms.values()).map(|trial| trial.outcome.run_verdict);

@@ -3,7 +3,7 @@
 //! The *last term* of a lease is the last expiry that it was given.
 
 use locklab_checker::{Property, ViolationKind};
-use locklab_history::time::Span;
+use locklab_history::time::{Rounded, Span};
 use locklab_history::{
     ClientEvent, DeadEntry, EventKind, FaultEvent, GrantEvent, Lease, LeaveReason, LockEvent, NEVER, Phase, ServiceKind,
 };
@@ -13,7 +13,7 @@ use super::analysis::Analysis;
 use crate::finding::TracedCause;
 use crate::statement::Statement;
 use crate::trace::Trace;
-use crate::{CauseKind, Rule};
+use crate::{Action, CauseKind, Rule};
 
 /// How a holder stopped using a lease without ending it.
 struct Departure {
@@ -33,6 +33,7 @@ impl<'a> Analysis<'_, 'a> {
             .filter(|breach| has_prolonged(trace, breach, lease, &departure))
             .or_else(|| self.breach_on_lease(lease, &[Rule::NoLeftovers]))
             .or_else(|| self.breach_awaiting_grant(lease))
+            .or_else(|| describe_minimum_hold(trace, lease, &departure))
             .or_else(|| self.describe_left_behind(lease, &departure))
             .unwrap_or_else(|| describe(trace, lease, &departure))
     }
@@ -66,6 +67,22 @@ impl<'a> Analysis<'_, 'a> {
             breach.kind == CauseKind::NoTimeout && breach.calls.iter().any(|call| call.sent == creator.sent)
         })
     }
+}
+
+/// Finds that an unlock kept `lease` for a minimum hold, which is no shorter than the interval of a refused client.
+fn describe_minimum_hold<'a>(trace: &Trace<'a>, lease: &Lease, departure: &Departure) -> Option<TracedCause<'a>> {
+    let term = lease.last_term();
+    let unlock = trace.call_behind(term.position).filter(|call| call.phase == Phase::Release)?;
+    let hold = term.expires_at?.since(trace.time(lease.start));
+    let period = period_of_blocked_client(trace, lease, term.position).filter(|period| *period <= hold)?;
+    let claim = tr!(
+        "{name} had unlocked, but its minimum hold of {hold} outlasted the interval of {period}.",
+        name = trace.name(lease.holder),
+        hold = Rounded(hold),
+        period
+    );
+    let has_hold = trace.header.locks[usize::from(lease.lock.0)].has_minimum_hold;
+    has_hold.then(|| departure.kind.at(term.position, claim).citing([unlock]))
 }
 
 /// Returns the shortest period of the clients that `lease` refused after the event at `position`.
@@ -148,19 +165,26 @@ fn departure(trace: &Trace, lease: &Lease) -> Departure {
                 if client == lease.holder && lock == requested && reason != LeaveReason::Crashed =>
             {
                 let error = trace.crash_or_error(client, start..position);
+                let rest = position..trace.next_acquire(client, position).min(lease.end);
+                // It may release its other locks.
+                let no_unlock =
+                    (trace.header.locks.len() == 1).then(|| Action::Command(Phase::Release).not_by(client, rest));
                 if reason == LeaveReason::Aborted && error.is_some() {
                     let clause = Statement::new(
                         tr!("{name} did not unlock after its error at {at}", name, at),
                         tr!("{name} did not unlock after its error", name),
                     );
-                    return Departure { kind: CauseKind::NoUnlock, clause: clause.naming(error) };
+                    return Departure { kind: CauseKind::NoUnlock, clause: clause.naming(error).lacking(no_unlock) };
                 }
                 if reason == LeaveReason::Aborted {
                     let clause = Statement::new(
                         tr!("{name} ended its work at {at} without unlocking", name, at),
                         tr!("{name} ended its work without unlocking", name),
                     );
-                    return Departure { kind: CauseKind::NoUnlock, clause };
+                    return Departure {
+                        kind: CauseKind::NoUnlock,
+                        clause: clause.about([position]).lacking(no_unlock),
+                    };
                 }
                 let clause = Statement::new(
                     tr!("{name}'s release at {at} did not free the lock", name, at),
@@ -172,11 +196,13 @@ fn departure(trace: &Trace, lease: &Lease) -> Departure {
         }
     }
     let is_acquiring = trace.operation_at(lease.holder, lease.start).is_some_and(|it| it.end == NEVER);
+    let no_unlock = Action::Command(Phase::Release).not_by(lease.holder, lease.start..lease.end);
     let clause = match is_acquiring {
-        true => tr!("{name}'s acquire never returned", name),
-        false => tr!("{name} never released the lock", name),
+        true => tr!("{name}'s acquire never returned", name).into(),
+        false => Statement::from(tr!("{name} never released the lock", name))
+            .lacking((trace.header.locks.len() == 1).then_some(no_unlock)),
     };
-    Departure { kind: CauseKind::Abandoned, clause: clause.into() }
+    Departure { kind: CauseKind::Abandoned, clause }
 }
 
 /// Returns the position of the holder's crash, if `lease` was granted to the process that it had ended.

@@ -56,7 +56,8 @@ impl<'a> Analysis<'_, 'a> {
             _ if rival.effect.outcome.result()?.version <= write.effect.outcome.result()?.base => None,
             _ => stale_read::explain(trace, write, rival),
         };
-        stale_read.or_else(|| self.explain_conflict(violation, write, rival))
+        let cause = stale_read.or_else(|| stale_read::status_before_commit(trace, write, rival));
+        cause.or_else(|| self.explain_conflict(violation, write, rival))
     }
 
     /// Either the write or its rival lacked a lease, or their critical sections overlapped, or the lock worked but does
@@ -69,8 +70,17 @@ impl<'a> Analysis<'_, 'a> {
                 (Some(_), None) => [rival, write],
                 _ => [write, rival],
             };
-            if let Some(finding) = requests.into_iter().find_map(|request| self.explain_uncovered(request)) {
-                return Some(finding);
+            match requests.map(|request| self.explain_uncovered(request)) {
+                // The request was on its way before the lock broke its rule.
+                [Some(defect), Some(lapse)]
+                    if lapse.rule.is_none()
+                        && defect.rule.is_some()
+                        && trace.sent(write).is_some_and(|sent| sent < defect.event) =>
+                {
+                    return Some(lapse);
+                }
+                [Some(finding), _] | [_, Some(finding)] => return Some(finding),
+                [None, None] => {}
             }
             let overlaps = self.report.verdict(Property::MutualExclusion).violations();
             let together = overlaps.iter().rfind(|overlap| {
@@ -196,7 +206,7 @@ fn explain_unserialized<'a>(
     if let (Property::ExactlyOnce, Some(id)) = (violation.property, violation.effect)
         && id.operation.job().is_none()
     {
-        let stale = lock_gap::stale_status(trace, rival, write);
+        let stale = lock_gap::stale_status(trace, rival, write).map(|(_, read)| read);
         let (kind, cause) = match stale {
             Some(_) => (CauseKind::Unprotected, conflict(stale)),
             None => (CauseKind::RepeatedRequest, Cause::RepeatedRequest),
@@ -232,7 +242,9 @@ fn explain_unserialized<'a>(
                 ),
             },
         );
-        return Some(lock_gap::add_to(kind.at(violation.event, claim).because(cause), trace, write, rival));
+        let finding = kind.at(violation.event, claim).because(cause).about([rival.position]);
+        let finding = stale.into_iter().fold(finding, |it, read| lock_gap::with_last_read(it, trace, read, write));
+        return Some(lock_gap::add_to(finding, trace, write, rival));
     }
     if violation.property == Property::ExactlyOnce {
         if let Some(cause) = half_done::unrecorded(trace, rival, write) {
@@ -262,7 +274,7 @@ fn explain_unserialized<'a>(
         );
         let cause = conflict(lock_gap::last_look_at_job(trace, write));
         return Some(lock_gap::add_to(
-            CauseKind::Unprotected.at(violation.event, claim).because(cause),
+            CauseKind::Unprotected.at(violation.event, claim).because(cause).about([rival.position]),
             trace,
             write,
             rival,
@@ -279,14 +291,23 @@ fn explain_unserialized<'a>(
             ),
             tr!("An old request from {name} arrived after its newer one.", name),
         );
-        return Some(CauseKind::Delay.at(violation.event, claim));
+        return Some(CauseKind::Delay.at(violation.event, claim).about([rival.position]));
+    }
+    let is_checked = trace.header.resource_of(write.effect.cell).guard.wording().missed_conflict.is_some();
+    let says_no_lock = !trace.header.guarantees.exclusion && !is_checked;
+    let row_locks = Vec::from_iter(lock_gap::no_row_lock(write, rival).into_iter().filter(|_| says_no_lock));
+    // A row lock did keep the two apart, but only after the read.
+    if !row_locks.iter().all(|absence| absence.holds_in(trace.history))
+        && let Some(cause) = limit::outdated_check(trace, write, rival, conflict(None))
+    {
+        return Some(cause);
     }
     let reason = why_unserialized(trace, write.effect, rival.effect)?;
     let claim = Statement::new(
         tr!("{name}'s write conflicted with {other}'s request at {at}, and {reason}.", name, other, at, reason),
         tr!("{other} and {name} used the same data, and {reason}.", name, other, reason),
     );
-    let is_checked = trace.header.resource_of(write.effect.cell).guard.wording().missed_conflict.is_some();
+    let claim = claim.about([rival.position]).lacking(row_locks);
     let cause = CauseKind::Unprotected.at(violation.event, claim).because(if is_checked {
         Cause::NoCheck
     } else {

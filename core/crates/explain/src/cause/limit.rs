@@ -65,12 +65,8 @@ pub fn outdated_check<'a>(trace: &Trace<'a>, update: Request, rival: Request, ca
                 ),
             },
         );
-        return Some(lock_gap::add_to(
-            CauseKind::Unprotected.at(update.position, claim).because(cause),
-            trace,
-            update,
-            rival,
-        ));
+        let finding = CauseKind::Unprotected.at(update.position, claim).because(cause).about([rival.position]);
+        return Some(lock_gap::add_to(lock_gap::with_last_read(finding, trace, check, update), trace, update, rival));
     }
     let Some(snapshot) = trace.snapshot_before(check, rival) else {
         let claim = tr!(
@@ -92,7 +88,7 @@ pub fn outdated_check<'a>(trace: &Trace<'a>, update: Request, rival: Request, ca
         ),
         tr!("{name} checked {cell} in an old snapshot, which lacked {other}'s update.", name, cell, other),
     );
-    Some(CauseKind::EarlySnapshot.at(snapshot.position, claim))
+    Some(CauseKind::EarlySnapshot.at(snapshot.position, claim).about([check.position, rival.position]))
 }
 
 /// Returns when a client asked for its lock, if its transaction had begun by then, and its `check` under that lock

@@ -8,7 +8,7 @@ use std::ops::Range;
 use locklab_checker::{Property, RunState, Violation};
 use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, LockId};
-use locklab_history::{ActiveFault, ClientEvent, EventKind, FaultEvent, Lease, LockEvent, NEVER, Phase};
+use locklab_history::{ActiveFault, ClientEvent, EventKind, FaultEvent, Lease, LockEvent, LockFailure, NEVER, Phase};
 use locklab_i18n::{Text, tr};
 
 use super::analysis::Analysis;
@@ -134,9 +134,11 @@ impl<'a> Analysis<'_, 'a> {
         let trace = self.trace;
         let stops = self.stops_in_missed_runs();
         // Blame what blocked an acquire, if that was an outage or nobody was in the critical section.
-        if let Some(acquire) = unsuccessful_acquire(trace, &self.blockable_clients(&stops))
+        let acquire = unsuccessful_acquire(trace, &self.blockable_clients(&stops), &stops);
+        if let Some(acquire) = acquire
             && let end = acquire.end.min(trace.history.events.len())
             && let Some(finding) = self.find_obstacle(acquire.client, acquire.lock, end..end)
+            && !(finding.kind == CauseKind::NoRollback && finding.is_during(acquire))
             && (finding.kind == CauseKind::Outage || !state_before(trace, end).is_occupied(acquire.lock))
         {
             // No lease is short enough for another node to save the very run that a crash has interrupted.
@@ -150,6 +152,12 @@ impl<'a> Analysis<'_, 'a> {
         }
         // Otherwise blame the first client to stop in a run that was missed, and a fault before a free choice.
         let (stop, position, client) = stops.into_iter().min()?;
+        let timeout = LockEvent::AcquireFailed { reason: LockFailure::TimedOut };
+        if let Some(acquire) = acquire.filter(|it| stop >= Stop::GaveUp && it.result == Some(&timeout)) {
+            let claim =
+                tr!("{name} skipped the run, because its acquire timed out.", name = trace.name(acquire.client));
+            return Some(CauseKind::GaveUp.at(acquire.end, claim).because(Cause::GivesUp));
+        }
         let verb = match stop {
             Stop::Crashed => tr!("crashed"),
             Stop::Failed => tr!("got an error"),
@@ -241,11 +249,18 @@ fn outage<'a>(
     Some(CauseKind::Outage.at(range.start, claim).citing(last))
 }
 
-/// Returns the first acquire of `clients` that never returned, or else the last one that failed.
-fn unsuccessful_acquire<'t, 'a>(trace: &'t Trace<'a>, clients: &BTreeSet<ClientId>) -> Option<&'t LockOperation<'a>> {
+/// Returns the first acquire of `clients` that never returned, or else the last that failed before one of the `stops`.
+fn unsuccessful_acquire<'t, 'a>(
+    trace: &'t Trace<'a>,
+    clients: &BTreeSet<ClientId>,
+    stops: &[(Stop, usize, ClientId)],
+) -> Option<&'t LockOperation<'a>> {
     let mut acquires = trace.operations.iter().filter(|acquire| clients.contains(&acquire.client));
     let waiting = acquires.clone().find(|acquire| acquire.phase == Phase::Acquire && acquire.end == NEVER);
-    waiting.or_else(|| acquires.rfind(|acquire| matches!(acquire.result, Some(LockEvent::AcquireFailed { .. }))))
+    let last_stop = stops.iter().map(|(_, position, _)| *position).max().unwrap_or(NEVER);
+    waiting.or_else(|| {
+        acquires.rfind(|it| it.end <= last_stop && matches!(it.result, Some(LockEvent::AcquireFailed { .. })))
+    })
 }
 
 /// Describes a client that ended at `position` with the job not done. `stopped` is the verb for how it ended.

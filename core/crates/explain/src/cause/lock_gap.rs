@@ -5,6 +5,7 @@ use locklab_history::{ClientEvent, ClientStep, NEVER, UpdateRule};
 use locklab_i18n::{Text, tr};
 
 use super::repetition;
+use crate::evidence::{Absence, Action};
 use crate::finding::{TracedCause, join};
 use crate::statement::Statement;
 use crate::trace::{Hold, Request, Trace};
@@ -21,12 +22,26 @@ pub fn add_to<'a>(cause: TracedCause<'a>, trace: &Trace, one: Request, other: Re
         return add_missing_check(cause, trace, [earlier, later], one);
     }
     if !trace.header.guarantees.exclusion {
-        return cause.adding(tr!("No lock kept them apart."));
+        let row_locks = no_row_lock(one, other);
+        let is_true = row_locks.iter().all(|absence| absence.holds_in(trace.history));
+        let sentence = is_true.then(|| Statement::from(tr!("No lock kept them apart.")).lacking(row_locks));
+        return sentence.into_iter().fold(cause, TracedCause::adding);
     }
     match no_common_key(trace, one, other) {
         Some(reason) => cause.adding(tr!("The lock did not help, because {reason}.", reason)),
         None => cause,
     }
+}
+
+/// Claims that neither client had locked a row by the time of the `later` request.
+pub fn no_row_lock(later: Request, earlier: Request) -> [Absence; 2] {
+    [later, earlier].map(|request| Action::RowLock.not_by(request.effect.client, 0..later.position))
+}
+
+/// Claims that `read` is the last look that its client had at that cell before it sent its `update`.
+pub fn with_last_read<'a>(cause: TracedCause<'a>, trace: &Trace, read: Request, update: Request) -> TracedCause<'a> {
+    let since = read.position + 1..trace.sent(update).unwrap_or(update.position);
+    cause.about([read.position]).lacking([Action::Read(read.effect.cell).not_by(read.effect.client, since)])
 }
 
 /// Returns the critical sections of the `first` run of a job and its `repeat`, if they held one lock in turn.
@@ -49,6 +64,9 @@ fn add_missing_check<'a>(
     let (name, other) = (trace.name(later.client), trace.name(earlier.client));
     let unchecked = tr!("{name} got the lock afterwards, and did not check whether the job was done.", name);
     let unchecked = join(&cause.claim.exact, &unchecked);
+    let under_lock = later.entered..trace.sent(repeat).unwrap_or(repeat.position);
+    let job = repeat.effect.id.and_then(|id| id.operation.job());
+    let no_read = job.map(|job| Action::Read(job).not_by(later.client, under_lock));
     let claim = match last_look_at_job(trace, repeat) {
         Some(read) if read.position > later.entered => Statement::new(
             cause.claim.exact.clone(),
@@ -57,11 +75,14 @@ fn add_missing_check<'a>(
                 name,
                 other
             ),
-        ),
-        Some(_) => Statement::new(
+        )
+        .about([read.position]),
+        Some(read) => Statement::new(
             unchecked,
             tr!("{name} read the job's record before it took the lock, and not again under the lock.", name),
-        ),
+        )
+        .about([read.position])
+        .lacking(no_read),
         None => Statement::new(
             unchecked,
             tr!(
@@ -69,9 +90,10 @@ fn add_missing_check<'a>(
                 name,
                 other
             ),
-        ),
+        )
+        .lacking(no_read),
     };
-    TracedCause { claim, ..cause }
+    TracedCause { claim: claim.about(cause.claim.evidence.events.clone()), ..cause }
 }
 
 /// Returns the last read of a job's record in the delivery that then repeated the job.
@@ -79,16 +101,17 @@ pub fn last_look_at_job<'a>(trace: &Trace<'a>, repeat: Request) -> Option<Reques
     trace.read_before(repeat, repeat.effect.id?.operation.job()?)
 }
 
-/// Returns the read of a status that would have stopped the `repeat`, had it come after the update by the client of the
-/// `first` request.
-pub fn stale_status<'a>(trace: &Trace<'a>, first: Request, repeat: Request) -> Option<Request<'a>> {
+/// Returns an update of a status by the client of the `first` request, and the read that would have stopped the
+/// `repeat`, had it come after that update.
+pub fn stale_status<'a>(trace: &Trace<'a>, first: Request, repeat: Request) -> Option<(Request<'a>, Request<'a>)> {
     let mut updates = trace.accepted_before(NEVER).filter(|Request { effect, .. }| {
         effect.client == first.effect.client
             && effect.access.is_update()
             && trace.header.resource_of(effect.cell).kind.update_rule() == UpdateRule::SetState
     });
-    updates
-        .find_map(|update| trace.read_before(repeat, update.effect.cell).filter(|read| read.position < update.position))
+    updates.find_map(|update| {
+        Some((update, trace.read_before(repeat, update.effect.cell).filter(|read| read.position < update.position)?))
+    })
 }
 
 /// Says why the `FOR UPDATE` of the read behind an `update` kept nobody out, if it had one.

@@ -42,7 +42,7 @@ pub fn unrecognized<'a>(
         ),
         tr!("{reason}, and nothing recognized the repeat.", reason = reason.plain),
     );
-    Some(CauseKind::RepeatedRequest.at(second.position, claim))
+    Some(CauseKind::RepeatedRequest.at(second.position, claim).about([first.position]))
 }
 
 fn network_duplicate(trace: &Trace, sent: usize, Request { position, effect }: Request) -> Option<Statement> {

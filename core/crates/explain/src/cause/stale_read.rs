@@ -3,6 +3,7 @@
 use locklab_history::{Access, Mode, Token};
 use locklab_i18n::tr;
 
+use super::lock_gap;
 use crate::CauseKind;
 use crate::finding::TracedCause;
 use crate::statement::Statement;
@@ -43,7 +44,13 @@ pub fn unlock_before_commit<'a>(trace: &Trace<'a>, update: Request, next: Reques
             other = trace.name(later.client)
         ),
     );
-    Some(CauseKind::UnlockBeforeCommit.at(earlier.left, claim))
+    Some(CauseKind::UnlockBeforeCommit.at(earlier.left, claim).about([later.entered]))
+}
+
+/// Explains a `repeat` whose check of a status came between the unlock and the commit of the `first` request's client.
+pub fn status_before_commit<'a>(trace: &Trace<'a>, repeat: Request, first: Request) -> Option<TracedCause<'a>> {
+    let (update, read) = lock_gap::stale_status(trace, first, repeat).filter(|_| trace.header.guarantees.exclusion)?;
+    unlock_before_commit(trace, update, read)
 }
 
 /// Explains a read that missed an update which was already committed.
@@ -66,7 +73,7 @@ fn old_snapshot<'a>(trace: &Trace<'a>, read: Request, lost: Request) -> Option<T
             other = trace.name(lost.effect.client)
         ),
     );
-    Some(CauseKind::EarlySnapshot.at(snapshot.position, claim))
+    Some(CauseKind::EarlySnapshot.at(snapshot.position, claim).about([read.position, lost.position]))
 }
 
 /// Explains a `lost` update that a fencing check admitted between a newer holder's `read` and `write`.
@@ -85,6 +92,6 @@ fn unfenced_read<'a>(trace: &Trace<'a>, read: Request, write: Request, lost: Req
             new,
             old
         ), tr!("{name}'s read did not store its fencing token, so {other}'s write with an older token was still accepted.", name = trace.name(read.effect.client), other = trace.name(lost.effect.client)));
-        CauseKind::UnfencedRead.at(read.position, claim)
+        CauseKind::UnfencedRead.at(read.position, claim).about([lost.position])
     })
 }

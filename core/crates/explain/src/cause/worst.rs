@@ -1,7 +1,7 @@
 //! States the cause of the worst violation, and names that of each harm.
 
 use locklab_checker::{Harm, Property, RunVerdict, Violation};
-use locklab_history::Phase;
+use locklab_history::{GrantEnd, Lease};
 
 use super::analysis::Analysis;
 use super::selection::MAX_TRACED;
@@ -23,8 +23,15 @@ impl<'a> Analysis<'_, 'a> {
         // If only the lock failed, what the client then did to the next holder's lock is the thing to mend.
         let is_harm = RunVerdict::of_violation(worst, self.trace.header).is_some();
         let cause = if is_harm { cause } else { self.breach_after(&cause).unwrap_or(cause) };
-        let lapse = self.lapse_behind(&cause).map(|lapse| lapse.claim);
-        Some(Why::new(violation, Some(cause.claim)).after(lapse).with(cause.detail.map(Into::into)))
+        let lapse = self.lapse_behind(&cause).or_else(|| self.lapse_in(worst, &cause)).map(|lapse| lapse.claim);
+        // A violation can be recorded after it has become evident.
+        let evident = worst.evident_at(self.trace.history).0.min(worst.event);
+        let [lapse, claim, detail] = [lapse, Some(cause.claim), cause.detail].map(|mut sentence| {
+            let events = sentence.iter_mut().flat_map(|it| &mut it.evidence.events);
+            events.filter(|event| **event == worst.event).for_each(|event| *event = evident);
+            sentence
+        });
+        Some(Why::new(violation, claim).after(lapse).with(detail))
     }
 
     /// See [`blames`](crate::blames).
@@ -41,13 +48,15 @@ impl<'a> Analysis<'_, 'a> {
         blames
     }
 
-    /// Returns the first violations of each property, with the verdicts that they call for.
+    /// Returns the first violations of each property, with the verdicts that they call for. The headline's comes first.
     fn worst_first(&self) -> Vec<(RunVerdict, &Violation)> {
         let verdicts = self.report.verdicts.iter().filter(|(property, _)| *property != Property::NoOutdatedRead);
         let violations = verdicts.flat_map(|(_, verdict)| verdict.violations().iter().take(MAX_TRACED));
         let verdict = |it| RunVerdict::of_violation(it, self.trace.header).unwrap_or(RunVerdict::LockFailed);
         let mut violations = Vec::from_iter(violations.map(|violation| (verdict(violation), violation)));
-        violations.sort_by_key(|(verdict, violation)| (*verdict, violation.rank(self.trace.header)));
+        let leading = self.report.leading_violations(self.trace.header).first().copied();
+        let is_other = |violation| self.report.run_verdict.is_failure() && Some(violation) != leading;
+        violations.sort_by_key(|&(verdict, it)| (verdict, is_other(it), it.rank(self.trace.header)));
         violations
     }
 
@@ -77,17 +86,24 @@ impl<'a> Analysis<'_, 'a> {
         ((origin.kind, origin.event) == (lapse.kind, lapse.event)).then_some(breach)
     }
 
+    /// Finds why the lease ran out under a client that did `harm` to the data, unless the `cause` is such an expiry.
+    fn lapse_in(&self, harm: &Violation, cause: &TracedCause) -> Option<TracedCause<'a>> {
+        let trace = self.trace;
+        let has_expired = |lease: &&Lease| matches!(lease.ended_by, Some((GrantEnd::Expired, _)));
+        let hold = trace.hold_of(trace.request_at(harm.event)?.effect).filter(|_| harm.property.is_accounted())?;
+        let lease = trace.last_lease(hold.client, hold.lock, hold.requested..hold.entered).filter(has_expired)?;
+        let is_told = trace.leases.iter().filter(has_expired).any(|lease| lease.end == cause.event);
+        let has_lapsed = lease.end < hold.left.min(trace.executed(trace.request_at(harm.event)?)) && !is_told;
+        self.explain_lease_end(lease).filter(|lapse| has_lapsed && lapse.event != cause.event)
+    }
+
     /// Finds why a client's lease had ended during its work, for a `breach` that needs a client without a lease.
     fn lapse_behind(&self, breach: &TracedCause) -> Option<TracedCause<'a>> {
         let client = breach.client.filter(|_| matches!(breach.rule, Some(Rule::OwnerOnly | Rule::ReportedLoss)))?;
         let hold = self.trace.hold_at(client, None, breach.event)?;
         let lease = self.trace.last_lease(client, hold.lock, hold.requested..hold.entered)?;
         // A breach that came after the client's next acquire has nothing to do with that lease.
-        let has_moved_on = self.trace.operations.iter().any(|operation| {
-            operation.client == client
-                && operation.phase == Phase::Acquire
-                && (hold.left..breach.event).contains(&operation.start)
-        });
+        let has_moved_on = self.trace.next_acquire(client, hold.left.min(breach.event)) < breach.event;
         let has_lapsed = lease.end < hold.left && lease.end <= breach.event && !has_moved_on;
         self.explain_lease_end(lease).filter(|lapse| has_lapsed && lapse.rule.is_none())
     }

@@ -14,7 +14,7 @@ use crate::finding::TracedCause;
 use crate::statement::Statement;
 use crate::tolerance::BRIEF_PERCENT;
 use crate::trace::{Call, Influence, LockOperation, Trace};
-use crate::{CauseKind, names};
+use crate::{Action, CauseKind, names};
 
 /// Finds the violations of `no-leak`, the failed acquires that did not try to clean up, and late renewals.
 pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<TracedCause<'a>> {
@@ -294,7 +294,8 @@ fn no_rollback<'a>(trace: &Trace<'a>, acquire: &LockOperation) -> Option<TracedC
         name = trace.name(client),
         at = trace.time(end)
     );
-    let finding = CauseKind::NoRollback.at(end, claim).by(client, Phase::Acquire).citing([write]);
+    let no_unlock = Action::Command(Phase::Release).not_by(client, write.sent..trace.next_acquire(client, end));
+    let finding = CauseKind::NoRollback.at(end, claim).by(client, Phase::Acquire).citing([write]).lacking([no_unlock]);
     // A queue can also grant the lock after the failure, in the course of another client's command.
     let leftover = trace.leases.during(lock, end..next).find(|lease| lease.holder == client && lease.start < next);
     match leftover {

@@ -251,6 +251,12 @@ impl<'a> Trace<'a> {
         earlier.iter().rfind(|operation| operation.client == client)
     }
 
+    /// Returns where a client next began to acquire a lock after `position`, or `NEVER`.
+    pub fn next_acquire(&self, client: ClientId, position: usize) -> usize {
+        let mut events = self.lock_events(client, position + 1..NEVER);
+        events.find(|(_, event)| **event == LockEvent::Acquiring).map_or(NEVER, |(start, _)| start)
+    }
+
     /// Returns the first operation that a client began after `position`.
     pub fn operation_after(&self, client: ClientId, position: usize) -> Option<&LockOperation<'a>> {
         let later = &self.operations[self.operations.partition_point(|operation| operation.start <= position)..];

@@ -136,7 +136,14 @@ pub enum ErrorKind {
 impl DefinitionError {
     /// Returns the error message, without the position.
     pub fn message(&self) -> Text {
-        self.kind.message()
+        let message = self.kind.message();
+        // It quotes the definition, in which a word can have any length.
+        Text::from_fn(|language| {
+            let text = message.in_language(language);
+            text.char_indices()
+                .nth(MAX_MESSAGE_LENGTH)
+                .map_or(text.to_owned(), |(end, _)| format!("{}...", &text[..end]))
+        })
     }
 
     /// Returns a suggested fix, if there is one.
@@ -153,6 +160,7 @@ impl fmt::Display for DefinitionError {
     }
 }
 
+const MAX_MESSAGE_LENGTH: usize = 600;
 const SECTIONS: &str =
     "`acquire:`, `release:`, `renew every ...:`, `check:`, `shared acquire:`, `holder:`, `parameters:`, `script NAME:`";
 const PATTERNS: &str = "`1`, `>=1`, `<{now_ms}`, `OK`, `nil`, `\"text\"`, `{token}`, `[1, *]`, `error`, `error CODE`, `timeout`, `disconnected`, `*`";

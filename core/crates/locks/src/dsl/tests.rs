@@ -511,3 +511,9 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_message_quotes_only_the_start_of_a_very_long_word() {
+    let errors = crate::LockSpec::from_definition("long", &format!("{}:", "x".repeat(5_000))).unwrap_err();
+    assert!(errors.iter().all(|error| error.to_string().len() < 1_000));
+}

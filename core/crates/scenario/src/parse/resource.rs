@@ -138,8 +138,8 @@ fn sections<'t>(root: &Fields<'t>, diagnostics: &mut Diagnostics) -> Vec<Fields<
 /// Parses `[third_party]`.
 pub(super) fn third_party(root: &Fields, diagnostics: &mut Diagnostics) -> ThirdPartySettings {
     let fields = root.section("third_party", &key_names(THIRD_PARTY_KEYS), diagnostics);
-    let idempotency_key = fields.and_then(|fields| fields.boolean("idempotency_key", diagnostics));
-    ThirdPartySettings { idempotency_key: idempotency_key.unwrap_or(false) }
+    let has_key = fields.map(|fields| fields.boolean("idempotency_key", diagnostics).unwrap_or(false));
+    ThirdPartySettings { idempotency_key: has_key == Some(true), is_stated_without_key: has_key == Some(false) }
 }
 
 fn resource(fields: &Fields, diagnostics: &mut Diagnostics) -> ResourceSettings {

@@ -173,7 +173,8 @@ impl Parser<'_> {
         };
         let given = Vec::from_iter(words(argument.unwrap_or("")).into_iter().map(standard));
         // A bare duration counts as an option, so that `lock 5s` gets the error that shows `ttl=5s`.
-        let is_option = |word: &&str| (word.contains('=') || word.parse::<Span>().is_ok()) && !is_key(word);
+        let is_option =
+            |word: &&str| (word.contains('=') || *word == "on" || word.parse::<Span>().is_ok()) && !is_key(word);
         let (options, target): (Vec<&str>, Vec<&str>) = given.iter().map(String::as_str).partition(is_option);
         let (mut ttl, mut cancel, mut on) = (None, None, None);
         for option in options {

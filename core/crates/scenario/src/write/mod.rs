@@ -201,7 +201,8 @@ fn edit_names(kinds: &[EditKind]) -> Vec<&'static str> {
 
 fn third_party(scenario: &Scenario) -> Table {
     let mut table = Table::default();
-    table.add_with_default("idempotency_key", scenario.third_party.idempotency_key, false);
+    let is_stated = scenario.third_party != crate::ThirdPartySettings::default();
+    table.add_some("idempotency_key", is_stated.then_some(scenario.third_party.idempotency_key));
     table
 }
 

@@ -84,7 +84,8 @@ impl Builder<'_> {
 
     /// Returns what is left of a client's lease, if that is less than `work`.
     fn lease_left(&self, client: ClientId, work: Span) -> Option<Span> {
-        let expiry = self.state.leases.held_by(client).filter_map(|lease| lease.expires_at).min()?;
+        let in_use = self.state.leases.held_by(client).filter(|lease| self.state.section(client, lease.lock).is_some());
+        let expiry = in_use.filter_map(|lease| lease.expires_at).min()?;
         Some(expiry.since(self.state.now)).filter(|left| *left <= work + self.requests.prompt())
     }
 

@@ -99,6 +99,11 @@ impl Interleaving {
         let clients = clients.map(|(id, client)| (id, client.name.clone())).collect();
         Interleaving { clients, rows, footnotes, detail }
     }
+
+    /// Iterates over the rows, as the index of the first event that each shows, and its client. A ✗ is in the last.
+    pub fn rows(&self) -> impl Iterator<Item = (usize, Option<ClientId>)> {
+        self.rows.iter().map(|row| (row.event, row.client))
+    }
 }
 
 impl Row {

@@ -1,16 +1,9 @@
 //! Finds the point at which the rows prove a failure, and marks it.
-//!
-//! | The violation | Is proved by |
-//! | --- | --- |
-//! | happens in an instant, such as a lost update | its event; if the headline counts such violations, the last one |
-//! | is time in the critical section, such as two holders | the entry, or the end of a lease, with which it begins |
-//! | is a wait, or a lock that stays | a closing row at its end |
-//! | is something that never happens, such as half of a transfer | a closing row at the end of the run |
 
 use locklab_checker::{LockWait, Property, Report, Violation, ViolationKind, effect_name};
 use locklab_history::time::{Rounded, Time};
 use locklab_history::wire::ClientId;
-use locklab_history::{ClientEvent, EventKind, GrantEvent, History};
+use locklab_history::{EventKind, History};
 use locklab_i18n::{Text, tr};
 
 use super::Row;
@@ -38,7 +31,7 @@ impl<'r> Proof<'r> {
         if !report.run_verdict.is_failure() || (violations.is_empty() && report.hung_holder.is_none()) {
             return None;
         }
-        let (event, is_closing) = violations.last().map_or((last, true), |violation| evident_at(violation, history));
+        let (event, is_closing) = violations.last().map_or((last, true), |violation| violation.evident_at(history));
         let is_blockage = violations.last().is_none_or(|it| is_closing && !it.property.is_accounted());
         let waits = if is_blockage { LockWait::find_all(history) } else { Vec::new() };
         let is_kept_waiting = |wait: &&LockWait| wait.since <= history.events[event].at && wait.end >= event;
@@ -56,7 +49,7 @@ impl<'r> Proof<'r> {
     /// Gives the row of the last violation the ✗, and those of earlier ones a note. Returns that row.
     pub fn mark(&self, rows: &mut Vec<Row>, history: &History, report: &Report) -> usize {
         for violation in self.violations.iter().rev().skip(1) {
-            if let (event, false) = evident_at(violation, history)
+            if let (event, false) = violation.evident_at(history)
                 && let Some(row) = row_of(rows, history, event, violation)
             {
                 let note = reason(violation, &rows[row], report, history);
@@ -94,30 +87,6 @@ impl<'r> Proof<'r> {
             }
             None => Row { at, ..row },
         }
-    }
-}
-
-/// Returns the event at which `violation` is evident, and whether it needs a closing row.
-fn evident_at(violation: &Violation, history: &History) -> (usize, bool) {
-    let events = &history.events;
-    let last_until = |time: Time| events.partition_point(|event| event.at <= time).saturating_sub(1);
-    let event = violation.event.min(events.len() - 1);
-    let is_by_culprit = |client: &ClientId| violation.clients.contains(client);
-    match violation.property {
-        _ if violation.is_lost_message() => (event, false),
-        Property::AllOrNothing | Property::NoMissedRun => (events.len() - 1, true),
-        // A call is wrong only once its request has been refused.
-        _ if violation.property == Property::NoCallIfRefused || violation.is_excess_call() => (events.len() - 1, true),
-        Property::MutualExclusion | Property::NoOverrun => {
-            let begins = events[..=last_until(violation.from)].iter().rposition(|event| match &event.kind {
-                EventKind::Client { client, event: ClientEvent::Entered { .. } } => is_by_culprit(client),
-                EventKind::Grant { event: GrantEvent::Ended { .. }, .. } => violation.property == Property::NoOverrun,
-                _ => false,
-            });
-            (begins.unwrap_or(event), false)
-        }
-        _ if violation.is_work_overlap() || violation.from == violation.until => (event, false),
-        _ => (events.partition_point(|event| event.at < violation.until).saturating_sub(1), true),
     }
 }
 

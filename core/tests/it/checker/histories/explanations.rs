@@ -71,13 +71,13 @@ fn slow_holder_releases_next_holders_lock() {
     assert_explanation(
         &run.finish(),
         expect![[r#"
-            Why: A's work took longer than its 10 s lease, and nothing renewed the lease. A's `PING` arrived late, and removed B's lock without checking the owner.
+            Why: A's work took longer than its 10 s lease, and nothing renewed the lease.
             Root cause: A's release removed B's lock, because no owner check stopped it. A ran `PING` → no reply at 12s.
             Rule: An operation changes or ends only its caller's lease [no-owner-check]
             Root cause: A's work took longer than its lease and no renewal came in time, so its 10 s lease expired at 10.001s, while it was still in the critical section.
         "#]],
         expect![[r#"
-            原因：A 的业务耗时超过了 10 秒的租约，期间没有续期。A 的 `PING` 来迟了，又没有校验持有者，删除了 B 的锁。
+            原因：A 的业务耗时超过了 10 秒的租约，期间没有续期。
             根本原因：A 释放时没有正确校验持有者，删除了 B 的锁。A 在 12 秒执行 `PING` → 无回复。
             规则：只能释放或续期自己的锁 [no-owner-check]
             根本原因：A 的业务耗时超过了租约，又没有及时续期，因此 10 秒的租约在 10.001 秒过期，此时它仍在临界区内。
@@ -163,11 +163,11 @@ fn forward_clock_jump() {
     assert_explanation(
         &run.finish(),
         expect![[r#"
-            Why: redis's clock jumped forward by 1 min, so A's lease expired early.
+            Why: redis's clock jumped forward by 1 min, so A's 10 s lease expired early.
             Root cause: redis's clock jumped forward by 1 min, so A's lease expired early, at 2s.
         "#]],
         expect![[r#"
-            原因：redis 的时钟向前跳了 1 分钟，A 的租约因此提前过期。
+            原因：redis 的时钟向前跳了 1 分钟，A 为期 10 秒的租约因此提前过期。
             根本原因：redis 的时钟向前跳了 1 分钟，使 A 的租约提前在 2 秒过期。
         "#]],
     );

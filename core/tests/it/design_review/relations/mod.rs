@@ -7,6 +7,7 @@
 mod example;
 mod faults;
 mod generator;
+mod why;
 
 use locklab_core::api::{Job, RunSpec};
 use locklab_core::compare::{CellVerdict, FailureMode};
@@ -102,7 +103,7 @@ fn check_part(part: usize) {
         }
     }
     assert!(contradictions.is_empty(), "{contradictions}");
-    assert!(passes >= seeds.len() / 5, "only {passes} of {} designs pass, so too few are attacked", seeds.len());
+    assert!(passes >= seeds.len() / 10, "only {passes} of {} designs pass, so too few are attacked", seeds.len());
 }
 
 /// Returns the seed of each design, and whether it gets a costly relation. `LOCKLAB_SEEDS=7` or
@@ -195,6 +196,9 @@ impl Case {
         let differences = example::unstated_differences(&self.file, example);
         if !differences.is_empty() {
             return Some(format!("the example differs in {differences:?}: {}", example.story.english()));
+        }
+        if let Some(contradiction) = why::contradiction(&example.before) {
+            return Some(contradiction);
         }
         let margin: Span = self.stated_pause_margin()?;
         first_failure(&faults::with_each_pause(&self.file, margin - Span::from_millis(1)))

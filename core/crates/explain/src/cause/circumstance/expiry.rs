@@ -102,9 +102,10 @@ fn blame_server_clock<'a>(trace: &Trace<'a>, lease: &Lease, own: &Term) -> Optio
     let fast = trace.header.server_drifts.iter().find(|(_, ppm)| *ppm > 0 && is_short && was_ttl_enough);
     let (node, error, position) = fault.or_else(|| fast.map(|(node, _)| (*node, tr!("ran fast"), None)))?;
     let (node, name) = (names::node(trace.header, node), trace.name(lease.holder));
+    let ttl = trace.requested_ttl(lease.holder, own.position).unwrap_or(trace.ttl());
     let plain = match trace.header.uses_quorum() {
-        true => describe_lost_vote(&node, &error, &name),
-        false => tr!("{node}'s clock {error}, so {name}'s lease expired early.", node, error, name),
+        true => describe_lost_vote(&node, &error, &name, ttl),
+        false => tr!("{node}'s clock {error}, so {name}'s {ttl} lease expired early.", node, error, name, ttl),
     };
     let claim = Statement::new(
         tr!(

@@ -96,19 +96,20 @@ fn blame_expired_vote<'a>(trace: &Trace<'a>, client: ClientId, acquire: Range<us
         let vote = votes.rfind(|call| call.wrote && call.node == node && call.executed < fault.position)?;
         let expiry = trace.changes(vote).find_map(|change| change.record?.expires_at)?;
         let jump = tr!("jumped forward by {by}", by);
-        let claim = describe_lost_vote(&names::node(trace.header, node), &jump, &trace.name(client));
+        let claim = describe_lost_vote(&names::node(trace.header, node), &jump, &trace.name(client), trace.ttl());
         (expiry <= trace.time(acquire.end) + by)
             .then(|| CauseKind::ServerClock.at(fault.position, claim).naming([fault.position]))
     })
 }
 
 /// Says that the `error` of a node's clock, such as "ran fast", cost a client its quorum.
-pub fn describe_lost_vote(node: &str, error: &Text, name: &str) -> Text {
+pub fn describe_lost_vote(node: &str, error: &Text, name: &str, ttl: Span) -> Text {
     tr!(
-        "{node}'s clock {error}, so {name}'s key expired early there, which left {name} without a majority of the nodes.",
+        "{node}'s clock {error}, so {name}'s {ttl} lease expired early there, which left {name} without a majority of the nodes.",
         node,
         error,
-        name
+        name,
+        ttl
     )
 }
 

@@ -17,7 +17,7 @@ use crate::finding::TracedCause;
 use crate::statement::Statement;
 use crate::tolerance::{SERVER_ROUNDING, is_most_of};
 use crate::trace::{Trace, TracedFault};
-use crate::{Cause, CauseKind, names};
+use crate::{Action, Cause, CauseKind, names};
 
 /// What took the time of a lease.
 enum Consumer {
@@ -71,6 +71,9 @@ pub fn explain_overrun<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, secti
         renewed
     );
     let length = last_length(trace, lease);
+    let no_renewal = Action::Command(Phase::Renew).not_by(holder, lease.start..lease.end);
+    let is_unrenewed =
+        matches!(consumer, Consumer::Work) && section.start <= lease.end && no_renewal.holds_in(trace.history);
     let plain = match consumer {
         Consumer::Pause if has_paused_renewals(trace, lease, since) => match trace.header.service() {
             ServiceKind::Redis | ServiceKind::Database => {
@@ -80,10 +83,7 @@ pub fn explain_overrun<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, secti
                 tr!("{reason}, so it sent no heartbeats, and its {length} lease expired.", reason, length)
             }
         },
-        Consumer::Work
-            if section.start <= lease.end
-                && trace.calls(holder, Phase::Renew, lease.start..lease.end).next().is_none() =>
-        {
+        Consumer::Work if is_unrenewed => {
             tr!("{name}'s work took longer than its {length} lease, and nothing renewed the lease.", name, length)
         }
         Consumer::Work if section.start <= lease.end => {
@@ -93,7 +93,8 @@ pub fn explain_overrun<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, secti
     };
     // Long work needs a renewal, so that is the operation to change.
     let operation = if kind == CauseKind::LongWork { Phase::Renew } else { Phase::Acquire };
-    let finding = kind.at(lease.end, Statement::new(claim, plain).naming(faults)).by(holder, operation);
+    let claim = Statement::new(claim, plain).naming(faults).lacking(is_unrenewed.then_some(no_renewal));
+    let finding = kind.at(lease.end, claim).by(holder, operation);
     // To wait for a slow service is part of the work, which a watchdog covers.
     if matches!(consumer, Consumer::Dependency(..)) { finding.because(Cause::LongWork) } else { finding }
 }

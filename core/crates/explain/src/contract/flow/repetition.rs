@@ -27,7 +27,7 @@ pub fn with_repetition<'a>(trace: &Trace<'a>, finding: TracedCause<'a>, range: R
     let fix = tr!("Make the command idempotent, for example with a request id, or do not send it again.");
     // The repeat is the cause, and what the finding says is its effect.
     let claim = finding.claim.reworded(join(&finding.claim.exact, &repeat), repeat);
-    let detail = Some(finding.claim.plain.clone());
+    let detail = Some(finding.claim.clone());
     TracedCause { claim, detail, ..finding }.citing([first, second]).with_fix(fix)
 }
 
