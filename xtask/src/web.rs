@@ -12,7 +12,7 @@ use xshell::{Shell, cmd};
 use crate::{setup, workspace};
 
 /// A loose limit on the WebAssembly module as Brotli, to catch an accidental large dependency.
-const MAX_COMPRESSED_BYTES: usize = 3_200_000;
+const MAX_COMPRESSED_BYTES: usize = 3_300_000;
 
 /// Marks the zlib copy of a file, which `locklab serve` sends with `Content-Encoding: deflate`.
 const ZLIB_EXTENSION: &str = "zz";

@@ -127,6 +127,7 @@ fn why_is_short_and_names_each_fault_of_a_pass_or_that_decides_a_failure() {
         // Redis's NOSCRIPT error has a full stop of its own.
         let english = why.english().replace("script. Please", "");
         let most = if english.contains("mattered") || english.contains("trigger") { 3 } else { 2 };
+        let most = most + usize::from(english.contains("lagged"));
         assert!(english.matches(". ").count() < most && why.chinese().matches('。').count() <= most, "{why:?}");
         let passes_without = |index: usize| {
             let mut scenario = scenario.clone();

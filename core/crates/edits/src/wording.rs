@@ -104,6 +104,7 @@ pub fn instruction(current: &Design, design: &Design, edit: &Edit) -> Text {
         }
         Edit::KeyFromData(name) => tr!("make the idempotency key from the id of `{name}`", name),
         Edit::WriteKey => tr!("give each update an idempotency key"),
+        Edit::CallKey if current.is_call_the_job() => tr!("give the job an idempotency key"),
         Edit::CallKey => tr!("send an idempotency key with the third-party call"),
         Edit::Redelivery => match new_setting(current, design, |client| client.redelivery) {
             Some(new) if current.has_queue() => tr!(

@@ -66,6 +66,15 @@ impl Why {
         }
     }
 
+    /// Adds a figure to the sentence that names the fault at this index.
+    pub fn add_to_fault(&mut self, fault: usize, text: &Text) {
+        if let Some(clause) =
+            [&mut self.lapse, &mut self.cause].into_iter().flatten().find(|it| it.faults.contains(&fault))
+        {
+            clause.text = join(&clause.text, text);
+        }
+    }
+
     /// Makes sure that certain faults are named, if need be in place of a detail.
     ///
     /// `describe` gets the indices of the fault events that are already named, and returns a sentence for the rest,

@@ -4,7 +4,7 @@ use locklab_explain::{Explanation, names};
 use locklab_history::time::Span;
 use locklab_history::{Event, EventKind, FaultEvent, Header, History, Machine, MessageFault};
 use locklab_i18n::{Text, tr};
-use locklab_scenario::{Fault, FaultKind, MessageDirection};
+use locklab_scenario::{Fault, FaultKind, MessageDirection, Replication};
 use locklab_simulator::Plan;
 
 use super::CheckedRun;
@@ -30,13 +30,18 @@ pub(super) fn name_needed(run: &mut CheckedRun, needed: &[Fault]) {
 pub(super) fn name_lag(run: &mut CheckedRun, plan: &Plan, time_scale: u64) {
     let CheckedRun { history, explanation: Explanation { why, .. }, .. } = run;
     let promoted = why.named_faults().find_map(|index| match history.events[index].kind {
-        EventKind::Fault(FaultEvent::Promoted { node }) => Some(node),
+        EventKind::Fault(FaultEvent::Promoted { node }) => Some((index, node)),
         _ => None,
     });
-    let Some(node) = promoted else { return };
-    let lag = Span(plan.nodes[usize::from(node.0)].lag.0 / time_scale);
-    if lag > Span::ZERO {
-        why.remark(tr!("Replication to {node} lagged by {lag}.", node = names::node(&history.header, node), lag));
+    let Some((index, node)) = promoted else { return };
+    let lag = plan.nodes[usize::from(node.0)].lag;
+    // Beside another fault, such as a partition, the default lag is not what kept the lock from the replica.
+    if lag > if why.sentences().count() == 1 { Span::ZERO } else { Replication::DEFAULT_LAG } {
+        let lag = Span(lag.0 / time_scale);
+        why.add_to_fault(
+            index,
+            &tr!("Replication to {node} lagged by {lag}.", node = names::node(&history.header, node), lag),
+        );
     }
 }
 

@@ -38,7 +38,7 @@ pub static TABLE: &[Row] = &[
     ]),
     row(ReadBeforeLock, Job, &[Cure(&[LOOK_AGAIN]), AsFor(LostLease)]),
     row(ReadBeforeLock, Any, &[Cure(&[READ_INSIDE]), AsFor(LostLease)]),
-    row(WriteAfterLock, Any, &[Cure(&[WRITE_INSIDE, WORK_INSIDE]), AsFor(LostLease)]),
+    row(WriteAfterLock, Any, &[Cure(&[WRITE_INSIDE, WORK_INSIDE, COMMIT_INSIDE]), AsFor(LostLease)]),
     row(DifferentKeys, Any, &[Cure(&[SAME_LOCK]), AsFor(LostLease)]),
     row(IgnoredRefusal, Any, &[Cure(&[STOP_WITHOUT_LOCK, STOP_AFTER_ERROR, LONGER_WAIT]), AsFor(LostLease)]),
     row(NoLock, ScheduledJob, &[Cure(&[CLAIM]), Mitigation(&[ADD_LOCK, MINIMUM_HOLD])]),

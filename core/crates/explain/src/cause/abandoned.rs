@@ -78,7 +78,7 @@ fn describe_minimum_hold<'a>(trace: &Trace<'a>, lease: &Lease, departure: &Depar
     let claim = tr!(
         "{name} had unlocked, but its minimum hold of {hold} outlasted the interval of {period}.",
         name = trace.name(lease.holder),
-        hold = Rounded(hold),
+        hold = Rounded(hold).span(),
         period
     );
     let has_hold = trace.header.locks[usize::from(lease.lock.0)].has_minimum_hold;

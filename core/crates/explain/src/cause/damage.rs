@@ -79,6 +79,13 @@ impl<'a> Analysis<'_, 'a> {
                 {
                     return Some(lapse);
                 }
+                // The first lease to end let the other client in.
+                [Some(later), Some(lapse)]
+                    if [&later, &lapse].iter().all(|it| it.rule.is_none() && it.kind != CauseKind::Unprotected)
+                        && lapse.event < later.event =>
+                {
+                    return Some(lapse);
+                }
                 [Some(finding), _] | [_, Some(finding)] => return Some(finding),
                 [None, None] => {}
             }
@@ -108,6 +115,12 @@ impl<'a> Analysis<'_, 'a> {
             let claim = Statement::new(
                 tr!("{name} used the resource at {at} without holding the lock.", name, at),
                 match has_unlocked {
+                    true if trace.commit_sent(request).is_some() => {
+                        tr!(
+                            "{name} unlocked before it wrote and committed, so another client could come between.",
+                            name
+                        )
+                    }
                     true => {
                         tr!("{name} wrote after it had released the lock, so another client could come between.", name)
                     }

@@ -145,7 +145,7 @@ pub fn explain_excess_calls<'a>(trace: &Trace<'a>, excess: &ExcessCalls) -> Opti
         (_, Some((_, reason))) => {
             tr!("{name} made the call, but never updated {cell}, because {reason}.", name, cell, reason)
         }
-        (_, None) => tr!("{name} made the call, but had not updated {cell} when the run ended.", name, cell),
+        (_, None) => return None,
     };
     Some(CauseKind::EarlyCall.at(call.position, claim).naming(crash))
 }

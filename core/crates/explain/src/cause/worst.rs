@@ -90,11 +90,14 @@ impl<'a> Analysis<'_, 'a> {
     fn lapse_in(&self, harm: &Violation, cause: &TracedCause) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let has_expired = |lease: &&Lease| matches!(lease.ended_by, Some((GrantEnd::Expired, _)));
-        let hold = trace.hold_of(trace.request_at(harm.event)?.effect).filter(|_| harm.property.is_accounted())?;
-        let lease = trace.last_lease(hold.client, hold.lock, hold.requested..hold.entered).filter(has_expired)?;
         let is_told = trace.leases.iter().filter(has_expired).any(|lease| lease.end == cause.event);
-        let has_lapsed = lease.end < hold.left.min(trace.executed(trace.request_at(harm.event)?)) && !is_told;
-        self.explain_lease_end(lease).filter(|lapse| has_lapsed && lapse.event != cause.event)
+        let write = trace.request_at(harm.event).filter(|_| harm.property.is_accounted() && !is_told)?;
+        [write].into_iter().chain(trace.rival_of(write, harm)).find_map(|request| {
+            let hold = trace.hold_of(request.effect)?;
+            let lease = trace.last_lease(hold.client, hold.lock, hold.requested..hold.entered).filter(has_expired)?;
+            let has_lapsed = lease.end < hold.left.min(trace.executed(request));
+            self.explain_lease_end(lease).filter(|lapse| has_lapsed && lapse.event != cause.event)
+        })
     }
 
     /// Finds why a client's lease had ended during its work, for a `breach` that needs a client without a lease.

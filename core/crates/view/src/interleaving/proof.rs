@@ -120,6 +120,11 @@ fn reason(violation: &Violation, row: &Row, report: &Report, history: &History) 
             let name = if row.client == Some(violation.clients[0]) { second } else { first };
             tr!("{name} is still in its critical section", name)
         }
+        (Property::ExactlyOnce, Some(effect), [_, name])
+            if effect.step.cell.is_none() && effect.operation.job().is_some() =>
+        {
+            tr!("{name} has already done the job", name)
+        }
         (Property::ExactlyOnce, Some(effect), [_, name]) if effect.step.cell.is_none() => {
             tr!("{name} has already made this call", name)
         }

@@ -122,7 +122,11 @@ pub fn contradiction(run: &CheckedRun) -> Option<String> {
     let harms = Vec::from_iter(leading.iter().map(|it| Harm::of(it, &history.header)));
     let clauses = || explanation.why.clauses();
     let events = || clauses().flat_map(|clause| clause.evidence.events.iter().copied());
-    let is_marked = |event| leading.last().is_some_and(|it| it.evident_at(history) == (event, false));
+    // The row with the ✗ stands for what its client did until the harm was evident.
+    let is_marked = |event: usize| {
+        event <= report.end_of_proof(history)
+            && table.rows().last().is_some_and(|(_, it)| it == actor(&history.events[event].kind))
+    };
     let denies = |text: &str| DENIALS.iter().any(|words| text.contains(words)) && history.header.locks.len() <= 1;
     let is_lapse_due = leading
         .first()
@@ -224,6 +228,10 @@ fn why_names_the_cause_that_comes_before_the_harm() {
     for (run, present, absent) in [
         (run(&input!("slow-call-under-plain-del")), "its 30 s lease expired", "DEL"),
         (run(&input!("unlock-after-timeout")), "skipped the run, because its acquire timed out", "remove"),
+        (run(&input!("write-after-unlock")), "unlocked before it wrote and committed", "wrote after"),
+        (run(&input!("failover-after-expiry")), "A's work took longer than its 5 s lease", "failover"),
+        (run(&input!("redelivery-after-expiry")), "A's work took longer than its 5 s lease", "DEL"),
+        (run(&input!("lagging-sentinel")), "lagged by 3 s", "expired"),
         (reviewed(input!("hold-longer-than-the-interval")), "hold of 6 min outlasted the interval of 5 min", "stopped"),
         (reviewed(input!("check-before-row-lock")), "nothing checked again", "No lock"),
         (reviewed(input!("lock-inside-a-transaction")), "unlocked before it committed", "wrote after"),
