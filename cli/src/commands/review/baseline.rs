@@ -15,7 +15,7 @@ use crate::output::data;
 use crate::output::destination::Destination;
 use crate::output::format::Format;
 
-/// Compares the two designs. The exit status says whether anything is worse, whatever their own verdicts are.
+/// Compares the two designs. The exit status says whether the new one is worse.
 pub fn review(
     request: &BaselineRequest,
     destinations: &[Destination],

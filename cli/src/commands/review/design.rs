@@ -40,6 +40,7 @@ pub fn review(
         let request = BaselineRequest {
             specs: [RunSpec::new(old.only_scenario()?.clone()), spec],
             only: conditions(&args.faults)?,
+            has_review: destinations.iter().any(|it| !matches!(it.format, Format::Csv | Format::Json | Format::Junit)),
         };
         return baseline::review(&request, &destinations, args, language);
     }

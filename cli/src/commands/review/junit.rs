@@ -56,7 +56,8 @@ pub fn render_baseline(report: &BaselineReport, class: &str, language: Language)
         case(
             class,
             &row.condition,
-            status(row.change.is_worse()),
+            // The new risks of a higher verdict fail nothing.
+            status(row.change.is_worse() && report.change.is_worse()),
             row.difference.clone().unwrap_or_default(),
             Vec::new(),
         )

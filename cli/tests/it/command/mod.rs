@@ -3,6 +3,8 @@
 mod agreement;
 mod audit;
 mod bad_input;
+#[cfg(unix)]
+mod baseline;
 mod catalog;
 mod classic_cases;
 mod compare;

@@ -61,7 +61,8 @@ impl Setup<'_> {
     /// Returns the durations of outages: one that only breaks connections, one that outlasts the lease, and
     /// those [around the lock's timers](Setup::around_timers).
     pub(super) fn outage_durations(&self) -> Vec<Span> {
-        self.around_timers(&[self.downtime(), self.past_expiry()])
+        // A design can have no work, but a scenario has no partition without a length.
+        self.around_timers(&[self.downtime().max(Span(1)), self.past_expiry()])
     }
 
     /// Adds the durations at which the lock itself begins to behave differently, whatever the work takes.

@@ -26,10 +26,9 @@ impl Baseline<'_> {
         self.expand(&self.setup.fault_durations(), self.setup.clock_jump())
     }
 
-    /// Like [`Baseline::injections`], for one duration or clock jump. Empty if that is zero, or if the failure mode
-    /// does not apply.
+    /// Like [`Baseline::injections`], for one duration or clock jump. Empty if the failure mode does not apply.
     pub fn injections_of_size(&self, size: Span) -> Vec<Vec<Fault>> {
-        self.expand(&[size], size).ok().filter(|_| size > Span::ZERO).unwrap_or_default()
+        self.expand(&[size], size).unwrap_or_default()
     }
 
     /// Combines each injection point of the failure mode with each of its fault sets.

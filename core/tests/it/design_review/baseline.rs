@@ -17,10 +17,11 @@ const WAIT: &str = "wait=100ms";
 const PAUSE: &str = "fault=[{pause='A',at='A.read',for='7s'}]";
 
 fn job(old: &Scenario, new: &Scenario, only: &[Condition]) -> BaselineJob {
-    BaselineJob::new(&BaselineRequest { specs: [old, new].map(RunSpec::from), only: only.to_vec() }).unwrap()
+    BaselineJob::new(&BaselineRequest { specs: [old, new].map(RunSpec::from), only: only.to_vec(), has_review: false })
+        .unwrap()
 }
 
-fn compare(old: &Scenario, new: &Scenario, only: &[Condition]) -> BaselineReport {
+pub(super) fn compare(old: &Scenario, new: &Scenario, only: &[Condition]) -> BaselineReport {
     let mut job = job(old, new, only);
     run_job(&mut job, &mut |_| None);
     job.report().unwrap()
@@ -38,7 +39,7 @@ fn purchase(guard: &str) -> Scenario {
     crate::support::scenario("purchase", &text)
 }
 
-fn reverse(change: Change) -> Change {
+pub(super) fn reverse(change: Change) -> Change {
     match change {
         Better => Worse,
         Worse => Better,
@@ -101,7 +102,7 @@ fn each_change_and_its_reverse_get_their_answers() {
 fn a_smaller_margin_is_named_with_both_numbers() {
     let [old, new] = ["1m", "1s"].map(|hold| design(CRON, &[SCHEDULE, &format!("lock.min_hold={hold}")]));
     let report = compare(&old, &new, &[Condition::LateStart]);
-    assert_eq!(report.summary.english(), "Worse: a node may now be only 1 s late, instead of 1 min");
+    assert_eq!(report.summary.english(), "Worse: still at risk; a node may now be only 1 s late, instead of 1 min");
     let row = &serde_json::json!(report)["rows"][0];
     assert_eq!(
         [&row["before"], &row["after"]].map(|it| it["margin_micros"].as_u64()),
@@ -122,4 +123,30 @@ fn a_stopped_comparison_says_so_and_blames_nothing() {
         let report = job.report().unwrap();
         assert_eq!((report.change, report.doubts.len()), (Same, 1), "{}", report.summary.english());
     }
+}
+
+#[test]
+fn a_higher_verdict_is_better_and_names_its_new_risks() {
+    let [old, new] = ["lock.kind=none", "lock.kind=setnx-del"].map(|lock| design(UPDATE, &[lock]));
+    let report = compare(&old, &new, &[FailureMode::CrashHolding.into()]);
+    assert_eq!(report.summary.english(), "Better: from broken to at risk");
+    assert_eq!(report.new_risks[0].english(), "a client crash can now leave the lock stuck for good");
+}
+
+#[test]
+fn a_much_longer_wait_after_a_crash_is_named_and_decides_nothing() {
+    let [old, new] = ["ttl=30s", "ttl=1h"].map(|ttl| design(UPDATE, &[ttl, VERSION, "wait=forever"]));
+    let report = compare(&old, &new, &[FailureMode::Evict.into()]);
+    assert_eq!(report.summary.english(), "The same: still safe; the wait after a crash rises from 30 s to 1 h");
+}
+
+#[test]
+fn a_proviso_is_worse_than_none_and_so_is_a_smaller_one() {
+    let with = |queue: &str| {
+        design("atomic", &["lock.kind=none ; resource.kind=ledger ; resource.idempotency_key=true", queue])
+    };
+    let [plain, long, short] = ["B.starts=0s", "redeliver_after=1m", "redeliver_after=10s"].map(with);
+    let only = [FailureMode::CrashHolding.into()];
+    assert_eq!(compare(&plain, &long, &only).summary.english(), "Worse: from safe to safe with a proviso");
+    assert_eq!([compare(&long, &short, &only).change, compare(&short, &long, &only).change], [Worse, Better]);
 }

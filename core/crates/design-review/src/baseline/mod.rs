@@ -1,12 +1,14 @@
 //! Says whether a change has made a design worse: `locklab review NEW --baseline OLD`.
 //!
-//! Both designs get all tests of a review, slow work, and the faults that the other file states. `row` has the rule
-//! that compares two results, and `report` adds the rows up.
+//! Both designs get all tests of a review, slow work, and the faults that the other file states. `order` compares
+//! them: first by their `standing`, and then `row` by row. The `report` ends with a plain review of the new design.
 
+mod order;
 mod report;
 pub use report::BaselineReport;
 mod row;
 pub use row::Change;
+mod standing;
 
 use locklab_api::{Checkpoint, Error, Job, RunSpec, StopReason, TaskProgress};
 use locklab_compare::FailureMode;
@@ -15,11 +17,15 @@ use locklab_edits::Design;
 use locklab_i18n::tr;
 use locklab_scenario::{Fault, FaultKind, FaultTime, Milestone, Scenario};
 
+use self::standing::{Grade, Standing};
 use crate::adjustment::Adjustment;
 use crate::expected::Expected;
+use crate::failure::Failure;
 use crate::job::check_faults;
 use crate::review::Rigor;
-use crate::{Condition, DesignJob, DesignRequest, Review, Task, TaskResult, TestBed};
+use crate::{
+    Condition, DesignJob, DesignReport, DesignRequest, Review, Scope, Stage, Task, TaskResult, TestBed, Verdict,
+};
 
 const SLOW_WORK: Condition = Condition::Mode(FailureMode::LongWork);
 
@@ -30,6 +36,8 @@ pub struct BaselineRequest {
     pub specs: [RunSpec; 2],
     /// What to test beside the faults of both files. Empty selects all.
     pub only: Vec<Condition>,
+    /// Whether the report is to end with a review of the new design. That does not affect the comparison.
+    pub has_review: bool,
 }
 
 /// The tests of both designs, in progress. Its unit of work is one run.
@@ -37,6 +45,9 @@ pub struct BaselineRequest {
 pub struct BaselineJob {
     /// The old design's, and then the new one's.
     sides: [Side; 2],
+    /// The plain review of the new design, which follows the comparison.
+    remains: Option<Review>,
+    request: BaselineRequest,
     stopped: Option<StopReason>,
 }
 
@@ -57,6 +68,10 @@ impl BaselineJob {
     /// Fails if either cannot be [reviewed](DesignJob::new), or if neither has a selected test.
     pub fn new(request: &BaselineRequest) -> Result<BaselineJob, Error> {
         let load = |spec: &RunSpec| DesignJob::new(&DesignRequest::new(spec.clone())).map(|job| job.design().clone());
+        if request.specs[0].scenario.text().trim().is_empty() {
+            let hint = tr!("if the design is new, review it without --baseline");
+            return Err(Error::new(tr!("the baseline is empty")).hint(hint));
+        }
         let [old, new] = request.specs.each_ref().map(load);
         let old = old.map_err(|error| error.hint(tr!("this is about the baseline")))?;
         let designs = [old, new?];
@@ -64,15 +79,42 @@ impl BaselineJob {
         selected.retain(|condition| *condition != SLOW_WORK);
         check_faults(&selected, &designs.each_ref().map(Condition::all).concat())?;
         let [old, new] = [0, 1].map(|index| Side::new(&designs, index, &request.only));
-        Ok(BaselineJob { sides: [old?, new?], stopped: None })
+        Ok(BaselineJob { sides: [old?, new?], remains: None, request: request.clone(), stopped: None })
     }
 
     fn reviews(&self) -> impl Iterator<Item = &Review> {
-        self.sides.iter().flat_map(|it| [&it.own].into_iter().chain(&it.with_other_faults).chain(&it.with_slow_work))
+        self.sides
+            .iter()
+            .flat_map(|it| [&it.own].into_iter().chain(&it.with_other_faults).chain(&it.with_slow_work))
+            .chain(&self.remains)
+    }
+
+    /// Plans the review of the new design, unless it is safe without a proviso.
+    fn plan_review(&self) -> Option<Review> {
+        let side = &self.sides[1];
+        Standing::of(side).grade().filter(|grade| *grade != Grade::Safe && self.request.has_review)?;
+        let design = side.decisive().current().design.clone();
+        let only = self.request.only.clone();
+        Some(Review::new(TestBed::new(design).ok()?, Scope { only, ..Scope::default() }))
     }
 }
 
 impl Side {
+    fn broken_by_other_faults(&self) -> Option<&Review> {
+        self.with_other_faults.as_ref().filter(|review| !review.current().failures().is_empty())
+    }
+
+    /// Returns the tests from which the design has its verdict.
+    fn decisive(&self) -> &Review {
+        let is_broken = self.own.verdict(self.own.current()) == Verdict::Broken;
+        self.broken_by_other_faults().filter(|_| !is_broken).unwrap_or(&self.own)
+    }
+
+    /// Returns the failure with which a plain review begins.
+    fn worst_failure(&self) -> Option<Failure> {
+        self.decisive().current().failures().into_iter().next()
+    }
+
     fn new(designs: &[Design; 2], index: usize, only: &[Condition]) -> Result<Side, Error> {
         let (design, other) = (&designs[index], &designs[1 - index]);
         let is_stated = |is_in: fn(&Expected) -> bool| designs.iter().any(|it| is_in(&Expected(&it.scenario)));
@@ -135,12 +177,20 @@ impl Job for BaselineJob {
     type Report = BaselineReport;
 
     fn next_batch(&mut self) -> Vec<Self::Task> {
-        let reviews = self.reviews().enumerate().filter(|_| self.stopped.is_none());
-        reviews
-            .flat_map(|(index, it)| {
-                it.next_tests_of_current(Rigor::SearchAll).into_iter().map(move |task| (index, task))
-            })
-            .collect()
+        if self.stopped.is_some() {
+            return Vec::new();
+        }
+        if self.remains.is_none() {
+            let tasks = Vec::from_iter(self.reviews().enumerate().flat_map(|(index, review)| {
+                review.next_tests_of_current(Rigor::SearchAll).into_iter().map(move |task| (index, task))
+            }));
+            if !tasks.is_empty() {
+                return tasks;
+            }
+            self.remains = self.plan_review();
+        }
+        let last = self.reviews().count() - 1;
+        self.remains.iter_mut().flat_map(Review::next_tasks).map(|task| (last, task)).collect()
     }
 
     fn execute(&self, (index, task): Self::Task, checkpoint: Checkpoint<'_>) -> Self::Output {
@@ -155,16 +205,25 @@ impl Job for BaselineJob {
     fn record(&mut self, output: Self::Output) {
         match output {
             Ok(((index, task), result)) => {
-                let mut reviews = self.sides.iter_mut().flat_map(|Side { own, with_other_faults, with_slow_work }| {
+                let reviews = self.sides.iter_mut().flat_map(|Side { own, with_other_faults, with_slow_work }| {
                     [own].into_iter().chain(with_other_faults).chain(with_slow_work)
                 });
-                reviews.nth(index).expect("a task has its review").record(task, result);
+                reviews.chain(&mut self.remains).nth(index).expect("a task has its review").record(task, result);
             }
             Err(reason) => self.stopped = Some(reason),
         }
     }
 
     fn report(&self) -> Result<BaselineReport, Error> {
-        Ok(BaselineReport::new(&self.sides, self.stopped))
+        let report =
+            |review: &Review| DesignReport::new(review, &review.current().design.scenario.to_toml(), self.stopped);
+        let remains = self.remains.as_ref().filter(|review| review.stage > Stage::Diagnosis).map(report).transpose()?;
+        // Once the review has begun, the comparison is complete.
+        Ok(BaselineReport::new(
+            &self.sides,
+            self.stopped.filter(|_| self.remains.is_none()),
+            remains,
+            self.stopped.is_some() && self.remains.is_some(),
+        ))
     }
 }

@@ -1,20 +1,24 @@
-//! The report on a change: its first line, its table, and the run of a new failure.
+//! The report on a change: its first line, a table of what has changed, and a review of what remains.
 
 use locklab_api::StopReason;
-use locklab_api::compare::tone;
 use locklab_checker::Harm;
 use locklab_compare::CellVerdict;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 use locklab_view::RowDetail;
-use locklab_view::document::{Document, Inline, Table, TextTone};
+use locklab_view::document::{Document, Table, TextTone};
 use serde::Serialize;
 
 use super::Side;
-use super::row::{Change, Loss, Row, SideResult};
+use super::order::Order;
+use super::row::{Change, Loss, Row};
+use super::standing::Standing;
 use crate::failure::Failure;
-use crate::report::{doubt, harm_phrase};
-use crate::{Condition, Contrast, Verdict};
+use crate::report::{doubt, paragraph};
+use crate::{Contrast, DesignReport, Verdict};
+
+/// The most faults that a row of the table names.
+const MAX_TITLES: usize = 2;
 
 /// The result of a review against a baseline. See `docs/design-review.md` for its JSON form.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -23,19 +27,29 @@ pub struct BaselineReport {
     pub change: Change,
     /// That, and the main difference, in one line.
     pub summary: Text,
-    /// The verdict on the baseline.
+    /// The verdict on the baseline, with the faults of both files.
     pub verdict_before: Verdict,
     /// The verdict on the new design.
     pub verdict_after: Verdict,
+    /// What a design with a higher verdict has lost all the same, in clauses.
+    pub new_risks: Vec<Text>,
+    /// How long a crashed holder kept the lock and now keeps it, if that has changed.
+    #[serde(rename = "wait_after_crash_micros")]
+    pub wait_after_crash: Option<[Span; 2]>,
     /// The faults under which either fails.
     pub rows: Vec<BaselineRow>,
     /// Why the comparison is incomplete, in sentences.
     pub doubts: Vec<Text>,
     /// What was tested, in sentences.
     pub scope: Vec<Text>,
-    /// The run of a new failure.
     #[serde(skip)]
-    example: Option<Box<Contrast>>,
+    title: Text,
+    /// The run of a new failure, unless `remains` is about the same one.
+    #[serde(skip)]
+    introduced: Option<Box<Contrast>>,
+    /// The review of the new design, unless that is safe.
+    #[serde(skip)]
+    remains: Option<Box<DesignReport>>,
 }
 
 /// Both results under one fault.
@@ -66,44 +80,49 @@ pub struct BaselineCell {
     /// The largest such fault that does no harm, if the design fails and has one.
     #[serde(rename = "margin_micros")]
     pub margin: Option<Span>,
+    /// The harms and the margin, in words.
+    pub text: Text,
 }
 
 impl BaselineReport {
-    pub(super) fn new(sides: &[Side; 2], stopped: Option<StopReason>) -> BaselineReport {
-        let rows = Row::all(sides);
-        // A new harm matters more than a smaller margin.
-        let main = |index| rows.iter().filter(|row| row.loss(index).is_some()).min_by_key(|row| rank(row, index));
-        let (gain, loss) = (main(0), main(1));
-        let change = Change::new(gain.is_some(), loss.is_some());
-        let doubts = doubts(sides, stopped);
-        let summary = match (gain.and_then(|row| clause(row, 0)), loss.and_then(|row| clause(row, 1))) {
-            (Some(gain), Some(loss)) => tr!("Better and worse: {gain}, but {loss}", gain, loss),
-            (None, Some(loss)) => tr!("Worse: {loss}", loss),
-            (Some(gain), None) if doubts.is_empty() => tr!("Better: {gain}", gain),
-            (Some(gain), None) => tr!("Better, as far as it was judged: {gain}", gain),
-            (None, None) if doubts.is_empty() => {
-                tr!("The same: no test has another result, and no margin changes much")
-            }
-            (None, None) => tr!("The same, as far as it was judged"),
-        };
-        let mut shown = Vec::from_iter(rows.iter().map(BaselineRow::new));
+    pub(super) fn new(
+        sides: &[Side; 2],
+        stopped: Option<StopReason>,
+        remains: Option<DesignReport>,
+        is_review_stopped: bool,
+    ) -> BaselineReport {
+        let order = Order { standings: sides.each_ref().map(Standing::of), rows: Row::all(sides) };
+        let doubts = doubts(sides, &order.standings, stopped);
+        let mut rows = Vec::from_iter(order.rows.iter().map(|row| BaselineRow::new(row, &order)));
+        let is_tested = |row: &&BaselineRow| row.before.verdict.is_decided() && row.after.verdict.is_decided();
+        let n = rows.iter().filter(is_tested).filter(|row| row.change == Change::Same).count() as u64;
         // What fails without a fault fails with each, which needs no row.
-        let harms = |row: &BaselineRow| [row.before.harms.clone(), row.after.harms.clone()];
-        let (first, without_fault) = (shown[0].condition.clone(), harms(&shown[0]));
-        shown.retain(|row| harms(row) != [[], []] && (row.condition == first || harms(row) != without_fault));
-        let [verdict_before, verdict_after] = sides.each_ref().map(|side| side.own.verdict(side.own.current()));
+        let texts =
+            |row: &BaselineRow| [&row.before, &row.after].map(|it| (!it.harms.is_empty()).then(|| it.text.clone()));
+        let (first, without_fault) = (rows[0].condition.clone(), texts(&rows[0]));
+        rows.retain(|row| texts(row) != [None, None] && (row.condition == first || texts(row) != without_fault));
         let is_cut_short = sides.iter().any(|side| !side.own.current().cut_short.is_empty());
-        let cut_short = is_cut_short.then(|| tr!("Some searches of the model checker were cut short."));
-        let scope = tr!("Tested with two requests, and one fault at a time.");
+        let scope = [
+            Some(tr!("Tested with one fault at a time.")),
+            (n > 0)
+                .then(|| tr!("{n} test is neither better nor worse." | "{n} tests are neither better nor worse.", n)),
+            is_review_stopped.then(|| tr!("The review of the new design was stopped.")),
+            is_cut_short.then(|| tr!("Some searches of the model checker were cut short.")),
+        ];
+        let shown = remains.as_ref().and(sides[1].worst_failure());
         BaselineReport {
-            change,
-            summary,
-            verdict_before,
-            verdict_after,
-            rows: shown,
+            change: order.change(),
+            summary: order.summary(doubts.is_empty()),
+            verdict_before: order.standings[0].verdict,
+            verdict_after: order.standings[1].verdict,
+            new_risks: order.new_risks(),
+            wait_after_crash: order.waits(),
+            rows,
             doubts,
-            scope: [scope].into_iter().chain(cut_short).collect(),
-            example: loss.and_then(example).map(Box::new),
+            scope: scope.into_iter().flatten().collect(),
+            title: sides[1].own.current().design.scenario.title.clone(),
+            introduced: order.losses(1).first().and_then(|row| example(row, shown.as_ref())).map(Box::new),
+            remains: remains.map(Box::new),
         }
     }
 
@@ -115,109 +134,101 @@ impl BaselineReport {
             Change::Better | Change::Same => TextTone::Warning,
         };
         doc.title(tone.text(&self.summary));
-        self.doubts.iter().for_each(|doubt| doc.paragraph(doubt));
-        doc.gap();
-        doc.table(self.table());
-        if let Some(example) = &self.example {
+        doc.paragraph(&self.title);
+        let risks = self.new_risks.iter().map(|clause| tr!("{result}.", result = clause.capitalized()));
+        doc.paragraph(paragraph(self.doubts.iter().cloned().chain(risks)));
+        if !self.lines().is_empty() {
             doc.gap();
-            doc.compact_field(tr!("Why"), [&example.story]);
+            doc.table(self.table());
+        }
+        if let Some(example) = &self.introduced {
             doc.gap();
-            doc.timeline(example.before.shown(RowDetail::Meaning));
+            doc.compact_field(tr!("New failure"), [&example.story]);
+            doc.details(tr!("Its run"), false, |doc| doc.timeline(example.before.shown(RowDetail::Meaning)));
+        }
+        if let Some(review) = &self.remains {
+            let diagnosis = &review.diagnosis;
+            let verdict = TextTone::Strong.text(tr!("{result}.", result = diagnosis.summary));
+            doc.gap();
+            doc.paragraph(diagnosis.reasons.iter().fold(verdict, |text, reason| text + tr!(" {reason}", reason)));
+            if let Some(example) = &diagnosis.example {
+                doc.details(tr!("The run, and what to do"), false, |doc| {
+                    doc.timeline(example.before.shown(RowDetail::Meaning));
+                    review.write_remedies(doc);
+                });
+            }
         }
         doc.gap();
-        doc.paragraph(crate::report::paragraph(self.scope.clone()));
+        doc.paragraph(paragraph(self.scope.clone()));
         doc.conclude(tone.text(&self.summary));
     }
 
-    /// Returns the verdicts and the rows.
+    /// Returns what has changed.
     pub fn table(&self) -> Table {
         let mut table = Table::matrix();
-        table.header("", [tr!("column" => "before"), tr!("column" => "after"), Text::default()]);
-        let verdicts = [self.verdict_before, self.verdict_after].map(|it| it.tone().text(it.title()));
-        table.row(tr!("verdict of its own review"), verdicts.into_iter().chain([Inline::from("")]));
-        for row in &self.rows {
-            let change = match row.change {
-                Change::Better => TextTone::Success.text(tr!("better")),
-                Change::Worse if row.before.word() == row.after.word() => TextTone::Error.text(tr!("a further harm")),
-                Change::Worse => TextTone::Error.text(tr!("worse")),
-                Change::BetterAndWorse => TextTone::Error.text(tr!("another harm")),
-                Change::Same if row.before.verdict != row.after.verdict => "".into(),
-                Change::Same => TextTone::Muted.text(tr!("as before")),
-            };
-            table.row(&row.title, [row.before.word(), row.after.word(), change]);
-        }
+        table.header("", [tr!("column" => "before"), tr!("column" => "after")]);
+        self.lines().into_iter().for_each(|(label, cells)| table.row(label, cells));
         table
+    }
+
+    /// Returns the label and the cells of each line of the table. Faults with the same results share one.
+    fn lines(&self) -> Vec<(Text, [Text; 2])> {
+        let mut groups: Vec<(Vec<Text>, [Text; 2])> = Vec::new();
+        for row in self.rows.iter().filter(|row| row.change != Change::Same) {
+            let cells = [row.before.text.clone(), row.after.text.clone()];
+            match groups.iter_mut().find(|(_, known)| *known == cells) {
+                Some((titles, _)) => titles.push(row.title.clone()),
+                None => groups.push((vec![row.title.clone()], cells)),
+            }
+        }
+        let label = |mut titles: Vec<Text>| {
+            if titles.len() > MAX_TITLES {
+                let n = titles.split_off(1).len() as u64;
+                titles.push(tr!("{n} other faults", n));
+            }
+            titles.into_iter().reduce(|left, right| tr!("{left}; {right}", left, right)).unwrap_or_default()
+        };
+        let wait = self
+            .wait_after_crash
+            .map(|waits| (tr!("wait after a crash"), waits.map(|it| tr!("up to {time}", time = it))));
+        groups.into_iter().map(|(titles, cells)| (label(titles), cells)).chain(wait).collect()
     }
 }
 
 impl BaselineRow {
-    fn new(row: &Row) -> BaselineRow {
-        let [before, after] = row.results.each_ref().map(|SideResult { verdict, failures, margin, .. }| {
-            let mut harms = Vec::from_iter(failures.iter().map(|failure| failure.harm));
+    fn new(row: &Row, order: &Order) -> BaselineRow {
+        let [before, after] = row.results.each_ref().map(|result| {
+            let mut harms = Vec::from_iter(result.failures.iter().map(|failure| failure.harm));
             harms.dedup();
-            BaselineCell { verdict: verdict.clone().unwrap_or_default(), harms, margin: *margin }
+            BaselineCell {
+                verdict: result.verdict.clone().unwrap_or_default(),
+                harms,
+                margin: result.margin,
+                text: result.text(),
+            }
         });
-        let difference = clause(row, 1).or_else(|| clause(row, 0));
         BaselineRow {
             condition: row.condition.name(),
             title: row.title.clone(),
             before,
             after,
             change: row.change(),
-            difference,
+            difference: order.clause(row, 1).or_else(|| order.clause(row, 0)),
         }
     }
 }
 
-impl BaselineCell {
-    fn word(&self) -> Inline {
-        tone(&self.verdict).text(match self.margin.filter(|margin| *margin > Span::ZERO) {
-            Some(margin) => tr!("{verdict} over {margin}", verdict = self.verdict.title(), margin),
-            None => self.verdict.title(),
-        })
-    }
-}
-
-/// Orders the rows in which the result with this index is the worse one.
-fn rank(row: &Row, index: usize) -> (bool, bool, Option<Harm>) {
-    let harm = if let Some(Loss::Harm(failure)) = row.loss(index) { Some(failure.harm) } else { None };
-    (row.condition != Condition::NoFault, harm.is_none(), harm)
-}
-
-/// Says what the new design has lost (index 1) or gained (index 0) in a row.
-fn clause(row: &Row, index: usize) -> Option<Text> {
-    let (cause, is_new) = (&row.cause, index == 1);
-    Some(match row.loss(index)? {
-        Loss::Harm(failure) => match (harm_phrase(failure, row.results[index].design), row.condition, is_new) {
-            (harm, Condition::NoFault, true) => tr!("it can now {harm}, even without a fault", harm),
-            (harm, Condition::NoFault, false) => tr!("without a fault, it can no longer {harm}", harm),
-            (harm, _, true) => tr!("{cause} can now {harm}", cause, harm),
-            (harm, _, false) => tr!("{cause} can no longer {harm}", cause, harm),
-        },
-        Loss::Margin => match (row.results[0].margin?, row.results[1].margin?, row.condition, is_new) {
-            (before, after, Condition::LateStart, true) => {
-                tr!("a node may now be only {after} late, instead of {before}", after, before)
-            }
-            (before, after, Condition::LateStart, false) => {
-                tr!("a node may now be {after} late, instead of {before}", after, before)
-            }
-            (before, after, _, true) => {
-                tr!("the margin for {cause} falls from {before} to {after}", cause, before, after)
-            }
-            (before, after, _, false) => {
-                tr!("the margin for {cause} rises from {before} to {after}", cause, before, after)
-            }
-        },
-    })
-}
-
-fn example(row: &Row) -> Option<Contrast> {
+/// Returns the run of the harm that is new in a row, unless the report has `shown` such a failure already.
+fn example(row: &Row, shown: Option<&Failure>) -> Option<Contrast> {
     let (Loss::Harm(failure), Some(assessment)) = (row.loss(1)?, row.results[1].assessment) else { return None };
+    if shown.is_some_and(|it| it.harm.is_like(failure.harm) && it.condition.is_like(failure.condition)) {
+        return None;
+    }
     let failure = Failure { trial: assessment.runnable()?.example_of(failure).into(), ..failure.clone() };
     Contrast::new(&failure, assessment, assessment)
 }
 
-fn doubts(sides: &[Side; 2], stopped: Option<StopReason>) -> Vec<Text> {
+fn doubts(sides: &[Side; 2], standings: &[Standing; 2], stopped: Option<StopReason>) -> Vec<Text> {
     if let Some(reason) = stopped {
         return vec![tr!(
             "The review was stopped ({reason}), so some faults were not compared.",
@@ -225,8 +236,7 @@ fn doubts(sides: &[Side; 2], stopped: Option<StopReason>) -> Vec<Text> {
         )];
     }
     let doubts = sides.iter().enumerate().filter_map(|(index, Side { own, .. })| {
-        let is_open =
-            own.verdict(own.current()) == Verdict::NotJudged || own.doubt_as_described(own.current()).is_some();
+        let is_open = standings[index].verdict == Verdict::NotJudged || own.doubt_as_described(own.current()).is_some();
         let clause = doubt(own, own.current()).filter(|_| is_open)?;
         Some(match index {
             0 => tr!("The baseline is not judged: {clause}.", clause),

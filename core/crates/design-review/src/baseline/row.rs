@@ -1,4 +1,4 @@
-//! The one rule that compares the results of two designs under a fault.
+//! The rule that compares the results of two designs under a fault. It decides between designs with equal verdicts.
 //!
 //! A result is *worse* if it has a graver verdict, or a harm that the other lacks. If both fail, it is also worse if
 //! its margin is over a quarter smaller, or falls below a fault that a file states. *Better* is the same, seen from the
@@ -9,13 +9,14 @@ use locklab_compare::{CellVerdict, FailureMode, Inapplicable};
 use locklab_edits::Design;
 use locklab_history::time::Span;
 use locklab_history::{Machine, RenewalMargin};
-use locklab_i18n::Text;
+use locklab_i18n::{Text, tr};
 use serde::Serialize;
 
 use super::{SLOW_WORK, Side, has_same_faults};
+use crate::condition::Family;
 use crate::expected::Expected;
 use crate::failure::Failure;
-use crate::report::{fault_names, stated_faults, title, tolerated_pause};
+use crate::report::{fault_names, harm_phrase, stated_faults, title, tolerated_pause};
 use crate::schedule::allowed_lateness;
 use crate::{Assessment, Condition, Review};
 
@@ -124,6 +125,9 @@ impl<'a> Row<'a> {
             .verdict
             .as_ref()
             .filter(|it| index == 1 || it.is_decided() || matches!(it, CellVerdict::NotApplicable { .. }))?;
+        if result.text() == other.text() {
+            return None;
+        }
         let had = other.failures.iter().map(|it| it.trial.outcome.run_verdict).min().unwrap_or(RunVerdict::NoDamage);
         let is_new = |failure: &&Failure| {
             let is_known = |known: &Failure| is_covered((failure.harm, result.design), (known.harm, other.design));
@@ -138,9 +142,24 @@ impl<'a> Row<'a> {
         let graver = || result.failures.iter().find(|failure| failure.trial.outcome.run_verdict < had);
         let harm = result.failures.iter().find(is_new).or_else(graver);
         let has_lost = |(margin, had): (Span, Span)| {
-            4 * margin.0 < 3 * had.0 || self.stated.iter().any(|size| margin < *size && *size <= had)
+            is_much_smaller(margin.0, had.0) || self.stated.iter().any(|size| margin < *size && *size <= had)
         };
         harm.map(Loss::Harm).or(result.margin.zip(other.margin).is_some_and(has_lost).then_some(Loss::Margin))
+    }
+
+    /// Returns whether the design with this index has the harm of the other's `failure` under this kind of fault.
+    pub fn has_in_family(&self, index: usize, failure: &Failure, rows: &[Row]) -> bool {
+        let family = |row: &Row| {
+            (row.condition == SLOW_WORK, row.condition.mode().filter(|_| row.condition != SLOW_WORK).map(Family::of))
+        };
+        let kindred = rows
+            .iter()
+            .filter(|row| family(row) == family(self) && (family(row).1.is_some() || row.title == self.title));
+        let [design, other] = [index, 1 - index].map(|it| self.results[it].design);
+        let phrase = harm_phrase(failure, other);
+        kindred.flat_map(|row| &row.results[index].failures).any(|known| {
+            is_covered((failure.harm, other), (known.harm, design)) || harm_phrase(known, design) == phrase
+        })
     }
 
     pub fn change(&self) -> Change {
@@ -149,6 +168,19 @@ impl<'a> Row<'a> {
 }
 
 impl<'a> SideResult<'a> {
+    /// Names the harms, and the margin.
+    pub fn text(&self) -> Text {
+        // Beside another harm, that the lock failed says nothing more.
+        let named = self.failures.iter().enumerate().filter(|(index, it)| *index == 0 || !it.harm.is_of_lock_alone());
+        let mut harms = Vec::from_iter(named.map(|(_, failure)| harm_phrase(failure, self.design)));
+        harms.dedup();
+        match self.margin.filter(|margin| *margin > Span::ZERO) {
+            _ if harms.is_empty() => self.verdict.clone().unwrap_or_default().title(),
+            Some(margin) => tr!("over {margin}, can {harms}", margin, harms),
+            None => tr!("can {harms}", harms),
+        }
+    }
+
     /// Sums up the `tests` of a `review`, which stand for the `condition` of a row.
     fn new(side: &'a Side, review: Option<&'a Review>, condition: Condition, tests: &[Condition]) -> SideResult<'a> {
         let design = &side.own.current().design;
@@ -175,6 +207,11 @@ impl<'a> SideResult<'a> {
         failures.sort_by_key(|failure| failure.harm);
         SideResult { design, assessment: Some(assessment), verdict, failures, margin: margin.flatten() }
     }
+}
+
+/// Returns whether a margin has lost over a quarter.
+pub(super) fn is_much_smaller(margin: u64, former: u64) -> bool {
+    4 * u128::from(margin) < 3 * u128::from(former)
 }
 
 /// Returns the largest fault that is harmless. A margin that runs do not confirm is zero.

@@ -28,6 +28,16 @@ impl DesignReport {
     }
 
     fn write_advice(&self, doc: &mut Document) {
+        self.write_remedies(doc);
+        if !self.remaining.is_empty() {
+            doc.in_full(|doc| doc.section(tr!("What remains"), |doc| doc.bullets(self.remaining.clone())));
+        }
+        doc.gap();
+        doc.paragraph(paragraph(self.scope.clone()));
+        doc.conclude(self.diagnosis.verdict.tone().text(&self.diagnosis.summary));
+    }
+
+    pub(crate) fn write_remedies(&self, doc: &mut Document) {
         doc.gap();
         self.usual_remedy.iter().for_each(|sentences| doc.paragraph(sentences));
         for (index, step) in self.steps.iter().enumerate() {
@@ -47,12 +57,6 @@ impl DesignReport {
                 });
             }
         }
-        if !self.remaining.is_empty() {
-            doc.in_full(|doc| doc.section(tr!("What remains"), |doc| doc.bullets(self.remaining.clone())));
-        }
-        doc.gap();
-        doc.paragraph(paragraph(self.scope.clone()));
-        doc.conclude(self.diagnosis.verdict.tone().text(&self.diagnosis.summary));
     }
 
     /// Iterates over the assumptions, as sentences.

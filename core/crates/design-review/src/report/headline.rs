@@ -37,15 +37,6 @@ pub(super) fn headline(review: &Review, risk: Option<&Risk>) -> Text {
 }
 
 impl Verdict {
-    pub(crate) fn title(self) -> Text {
-        match self {
-            Verdict::Broken => tr!("verdict" => "Broken"),
-            Verdict::AtRisk => tr!("verdict" => "At risk"),
-            Verdict::Safe => tr!("verdict" => "Safe"),
-            Verdict::NotJudged | Verdict::Undecided => tr!("verdict" => "Not judged"),
-        }
-    }
-
     pub(crate) fn tone(self) -> TextTone {
         match self {
             Verdict::Broken => TextTone::Error,

@@ -23,7 +23,7 @@ mod problem;
 pub use problem::Diagnosis;
 mod protection;
 mod proviso;
-pub(crate) use proviso::last_item;
+pub(crate) use proviso::{Proviso, last_item, provisos};
 mod remaining;
 mod risk;
 pub(crate) use risk::{fault_names, harm_phrase, stated_faults};

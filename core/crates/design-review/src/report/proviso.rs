@@ -13,6 +13,10 @@ use crate::{Assessment, DeliveryWindow};
 
 /// A condition of the verdict "safe".
 pub(crate) struct Proviso {
+    /// What it is about, whatever the file calls its data.
+    pub topic: &'static str,
+    /// The size up to which the verdict holds, if it has one.
+    pub margin: Option<u64>,
     /// The clause after "Safe if".
     pub clause: Text,
     /// How to change the file so that the review tests it.
@@ -25,7 +29,7 @@ pub(super) fn conditions(assessment: &Assessment) -> Option<Text> {
     clauses.reduce(|left, right| tr!("{left}, and if {right}", left, right))
 }
 
-pub(super) fn provisos(assessment: &Assessment) -> Vec<Proviso> {
+pub(crate) fn provisos(assessment: &Assessment) -> Vec<Proviso> {
     let read = outdated_input(assessment).or_else(|| read_before_atomic_update(assessment));
     let design = &assessment.design;
     let premises = assessment.failed_premises().into_iter().map(|premise| denial(premise, design));
@@ -36,12 +40,16 @@ pub(super) fn provisos(assessment: &Assessment) -> Vec<Proviso> {
 fn denial(premise: Premise, design: &Design) -> Proviso {
     match premise {
         Premise::Repeat => Proviso {
+            topic: "repeat",
+            margin: None,
             clause: tr!("no request arrives twice"),
             hint: tr!("If a request can arrive twice, say so with `count = 2` in its [[client]]."),
         },
         Premise::OtherKey => {
             let name = design.updated_resources().first().map_or("", |resource| &resource.cells[0]).to_owned();
             Proviso {
+                topic: "other-key",
+                margin: None,
                 clause: tr!("the idempotency key is made from the id of `{name}`", name),
                 hint: tr!(
                     "If it is, say so with `operation = \"{operation}\"`. If not, add a [[client]] with another `operation`.",
@@ -52,6 +60,8 @@ fn denial(premise: Premise, design: &Design) -> Proviso {
         Premise::OtherRows(status) => {
             let name = design.scenario.cell(status).map_or("", |(name, _)| name).to_owned();
             Proviso {
+                topic: "other-rows",
+                margin: None,
                 clause: tr!("all requests that change `{name}` use the same rows", name),
                 hint: tr!(
                     "If a different request can change `{name}`, add a [[client]] with another `operation`.",
@@ -60,6 +70,8 @@ fn denial(premise: Premise, design: &Design) -> Proviso {
             }
         }
         Premise::OtherOrder => Proviso {
+            topic: "row-order",
+            margin: None,
             clause: tr!("no two requests take the same rows in opposite orders"),
             hint: tr!(
                 "If two can, add a [[client]] for the opposite order. If your code sorts by id, put `sort_keys = true` in [lock]."
@@ -72,7 +84,12 @@ fn denial(premise: Premise, design: &Design) -> Proviso {
 fn outdated_input(assessment: &Assessment) -> Option<Proviso> {
     let read = assessment.findings.iter().find_map(|finding| unjudged::in_names_of_file(finding, assessment))?;
     let name = if let Action::Keep(entry) = &read.action { entry } else { &read.cell };
-    Some(Proviso { clause: tr!("an outdated value of `{name}` does no harm", name), hint: read.hint() })
+    Some(Proviso {
+        topic: "outdated-read",
+        margin: None,
+        clause: tr!("an outdated value of `{name}` does no harm", name),
+        hint: read.hint(),
+    })
 }
 
 /// `read counter, insert invoices, atomic counter` counts correctly, but may give two invoices one number. A read of a
@@ -94,6 +111,8 @@ fn read_before_atomic_update(assessment: &Assessment) -> Option<Proviso> {
         (is_atomic && later.iter().any(may_use_value) && is_value(resource)).then_some(name)
     })?;
     Some(Proviso {
+        topic: "value-of-read",
+        margin: None,
         clause: tr!("nothing stores or sends the value that was read from `{name}`", name),
         hint: tr!(
             "If a step uses the value that was read from `{name}`, test that with `write` in the place of its `atomic`.",
@@ -108,6 +127,8 @@ fn finite_deliveries(assessment: &Assessment) -> Option<Proviso> {
     let may_lose_all = design.updated_resources().iter().all(|it| it.skipped_run == SkippedRun::Acceptable)
         && design.writers().all(|client| effect_steps(client).len() <= 1);
     (!may_lose_all).then(|| Proviso {
+        topic: "deliveries",
+        margin: Some(time.0),
         clause: tr!("no fault outlasts the queue's deliveries ({time})", time),
         hint: tr!("To get through a longer fault, raise `deliveries` or the time between them."),
     })
@@ -126,6 +147,8 @@ fn same_row(design: &Design) -> Option<Proviso> {
     })?;
     let (one, other) = (&one.cells[0], &other.cells[0]);
     Some(Proviso {
+        topic: "same-row",
+        margin: None,
         clause: tr!("no request's {other} is another's {one}", one, other),
         hint: tr!(
             "If `{one}` and `{other}` are rows of one table, make them one resource with `cells = [\"{one}\", \"{other}\"]`.",
@@ -141,6 +164,8 @@ pub(crate) fn last_item(design: &Design) -> Option<Proviso> {
     let resource = never_plentiful(design).into_iter().find(|resource| may_repeat && !resource.idempotency_key)?;
     let (name, amount) = (data_name(resource), resource.initial.to_string());
     Some(Proviso {
+        topic: "last-item",
+        margin: resource.initial.try_into().ok(),
         clause: tr!("{name} never has more than {amount}", name, amount),
         hint: tr!("In the tests, {name} never had more than {amount}. To test more, raise `initial`.", name, amount),
     })

@@ -50,7 +50,13 @@ fn blame_fault<'a>(trace: &Trace<'a>, fault: TracedFault, lost: &Text) -> Option
         FaultEvent::Down { .. } => {
             let promotion =
                 trace.faults(fault.position..NEVER).find(|later| matches!(later.event, FaultEvent::Promoted { .. }))?;
-            return blame_fault(trace, promotion, lost);
+            let claim = Statement::new(
+                blame_fault(trace, promotion, lost)?.claim.exact,
+                tr!("{node} went down, and the replica that took over did not have {lost}.", node, lost),
+            );
+            return Some(
+                CauseKind::DataLoss.at(fault.position, Statement { faults: vec![promotion.position], ..claim }),
+            );
         }
         FaultEvent::Up { .. } => Statement::new(
             tr!("{node} restarted at {at} without {lost}.", node, at, lost),

@@ -4,6 +4,7 @@
 //! be one of that file, and a verdict must not depend on how the file is written. Each design gets the first two
 //! checks, and at most one of the others, which its seed selects.
 
+mod baseline;
 mod example;
 mod faults;
 mod generator;

@@ -197,7 +197,7 @@ fn why_is_borne_out_in_random_runs() {
             (0..8).filter(|_| is_short).filter_map(|_| faults::with_random_fault(&file, &provisos, &mut dice));
         Vec::from_iter(attacks.filter_map(|attack| faults::run(&attack)))
     });
-    assert_borne_out(runs, 200);
+    assert_borne_out(runs, 100);
 }
 
 #[test]

@@ -1,0 +1,71 @@
+//! The guide's CI step, in the shallow checkout of a pull request.
+
+use std::path::Path;
+use std::process::Command;
+
+use super::locklab_with;
+
+const GUIDES: [&str; 2] =
+    [include_str!("../../../../docs/design-review.md"), include_str!("../../../../docs/zh/design-review.md")];
+
+/// Commits `main.toml` as the base and `pull.toml` on top, and checks that out as `actions/checkout` does.
+const CHECKOUT: &str = "
+    git init -q -b main upstream && cd upstream
+    commit() { git add -A && git -c user.name=n -c user.email=n@example.org commit -q --allow-empty -m \"$1\"; }
+    if [ -s ../main.toml ]; then cp ../main.toml lock.toml; fi
+    commit base && git checkout -q --detach
+    cp ../pull.toml lock.toml && commit change && git update-ref refs/pull/1/merge HEAD
+    git init -q ../runner && cd ../runner && git remote add origin \"file://$PWD/../upstream\"
+    git fetch -q --no-tags --depth=1 origin +refs/pull/1/merge:refs/remotes/pull/1/merge
+    git checkout -q refs/remotes/pull/1/merge
+";
+
+fn design(update: &str) -> String {
+    format!(
+        "title = 'Deposit'\nlock.kind = 'none'\nresource.kind = 'ledger'\n\
+         client = [{{ name = 'app', count = 2, steps = [{update}] }}]"
+    )
+}
+
+fn step(guide: &str) -> &str {
+    guide.split_once("- run: |\n").unwrap().1.split_once("```").unwrap().0
+}
+
+/// Returns whether the step passes, and its comment.
+fn run_step(base: &str, pull: &str) -> (bool, String) {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("main.toml"), base).unwrap();
+    std::fs::write(folder.path().join("pull.toml"), pull).unwrap();
+    let binaries = Path::new(env!("CARGO_BIN_EXE_locklab")).parent().unwrap().display();
+    let script = format!("PATH='{binaries}':$PATH{CHECKOUT}{}", step(GUIDES[0]));
+    let mut shell = Command::new("bash");
+    shell.args(["-e", "-c", &script]).current_dir(&folder).envs([("GITHUB_BASE_REF", "main"), ("LC_ALL", "C")]);
+    let output = shell.output().unwrap();
+    let comment = std::fs::read_to_string(folder.path().join("runner/comment.md"));
+    (output.status.success(), comment.unwrap_or_else(|_| panic!("{}", String::from_utf8_lossy(&output.stderr))))
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn the_ci_step_of_the_guide_writes_a_comment_and_fails_only_a_worse_design() {
+    assert_eq!(step(GUIDES[0]), step(GUIDES[1]));
+    let (safe, broken) = (&*design("'atomic'"), &*design("'read', '10ms', 'write'"));
+    for (base, pull, passes, first_line) in [
+        (broken, safe, true, "# Better: from broken to safe"),
+        (safe, broken, false, "# Worse: from safe to broken"),
+        (broken, broken, true, "# The same: still broken"),
+        ("", broken, true, "# Broken: "),
+    ] {
+        let (has_passed, comment) = run_step(base, pull);
+        assert!(has_passed == passes && comment.starts_with(first_line), "{comment}");
+        let folded = comment.split_once("<details>").map_or("", |(_, rest)| rest);
+        assert!(base.is_empty() || pull == safe || (folded.contains('✗') && folded.contains("Fix: ")), "{comment}");
+    }
+}
+
+#[test]
+fn an_empty_baseline_gets_one_error() {
+    let output = locklab_with(&["review", "gc-pause", "--baseline", "-"], &[], b"\n");
+    assert_eq!((output.code, output.stderr.matches("error:").count()), (Some(2), 1), "{}", output.stderr);
+    assert!(output.stderr.contains("the baseline is empty"), "{}", output.stderr);
+}

@@ -1,0 +1,80 @@
+//! The verdict on one design under the faults of both files, which comes first in the order of two designs.
+
+use locklab_history::ClientStep;
+use locklab_history::time::Span;
+use locklab_i18n::{Text, tr};
+
+use super::Side;
+use super::row::is_much_smaller;
+use crate::Verdict;
+use crate::report::{Proviso, provisos};
+
+/// A verdict, from worst to best.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Grade {
+    Broken,
+    AtRisk,
+    SafeIf,
+    Safe,
+}
+
+/// What can be said of a design as a whole.
+pub(super) struct Standing {
+    pub verdict: Verdict,
+    /// Empty unless it is safe.
+    provisos: Vec<Proviso>,
+    /// How long a crashed holder keeps the lock, unless that is not up to a lease.
+    pub wait_after_crash: Option<Span>,
+}
+
+impl Standing {
+    pub fn of(side: &Side) -> Standing {
+        let own = side.own.current();
+        let verdict = if side.broken_by_other_faults().is_some() { Verdict::Broken } else { side.own.verdict(own) };
+        let wait_after_crash = match own.design.takes_lock() {
+            true => {
+                let locks = own.design.steps().filter(|step| matches!(step, ClientStep::Lock { .. }));
+                locks.map(|step| step.ttl().unwrap_or(own.design.ttl())).max().filter(|_| own.design.lock.has_lease)
+            }
+            false => Some(Span::ZERO),
+        };
+        Standing {
+            verdict,
+            provisos: if verdict == Verdict::Safe { provisos(own) } else { Vec::new() },
+            wait_after_crash,
+        }
+    }
+
+    /// Returns `None` if the design is not judged.
+    pub fn grade(&self) -> Option<Grade> {
+        match self.verdict {
+            Verdict::Broken => Some(Grade::Broken),
+            Verdict::AtRisk => Some(Grade::AtRisk),
+            Verdict::Safe if self.provisos.is_empty() => Some(Grade::Safe),
+            Verdict::Safe => Some(Grade::SafeIf),
+            Verdict::NotJudged | Verdict::Undecided => None,
+        }
+    }
+
+    /// Returns the verdict as it stands after "from", "to" or "still".
+    pub fn word(&self) -> Text {
+        match self.grade() {
+            Some(Grade::Broken) => tr!("grade" => "broken"),
+            Some(Grade::AtRisk) => tr!("grade" => "at risk"),
+            Some(Grade::SafeIf) => tr!("grade" => "safe with a proviso"),
+            Some(Grade::Safe) => tr!("grade" => "safe"),
+            None => tr!("grade" => "not judged"),
+        }
+    }
+
+    /// Returns the clause of a proviso that an `other` safe design lacks, or has with a much wider margin.
+    pub fn further_proviso(&self, other: &Standing) -> Option<&Text> {
+        let is_further = |own: &&Proviso| {
+            let known = other.provisos.iter().find(|it| it.topic == own.topic);
+            known.is_none_or(|known| {
+                own.margin.zip(known.margin).is_some_and(|(own, known)| is_much_smaller(own, known))
+            })
+        };
+        self.provisos.iter().find(is_further).filter(|_| other.verdict == Verdict::Safe).map(|it| &it.clause)
+    }
+}
