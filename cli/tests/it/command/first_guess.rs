@@ -48,7 +48,7 @@ fn help_is_a_command() {
 #[ignore = "slow; run by cargo xtask test slow"]
 fn every_verb_takes_a_lock() {
     let folder = Folder::new();
-    folder.assert_works("run v3", "(release/del-after-long-work), with v3 SET NX EX");
+    folder.assert_works("run v3", "(release/del-after-long-work)");
     folder.assert_works("explore v3 --property mutual-exclusion", "with v3 SET NX EX");
     folder.assert_works("compare v3 --faults pause", "data corrupted");
     folder.assert_works("compare v3 v4 --faults pause", "v3 SET NX EX    unsafe\nv4 Lua release  unsafe");

@@ -75,7 +75,7 @@ fn each_change_and_its_reverse_get_their_answers() {
             "a double charge in place of a lost one",
             design("claim, 1s, call", &[PAYMENT]),
             design("read, 1s, call, write", &[PAYMENT, "skip_if_done=true"]),
-            BetterAndWorse,
+            Worse,
         ),
         ("a renaming", update(&["resource.name=orders"]), update(&["resource.name=bills ; lock.key=other"]), Same),
         ("100 ms more work", update(&[]), design("lock, read, 2100ms, write, unlock", &[]), Same),

@@ -74,7 +74,7 @@ impl Contrast {
 
 /// Says that a picture has less work than the user's design.
 fn shortened_work(limit: Span) -> Text {
-    tr!("This test cuts longer work to {limit}, which is several leases.", limit)
+    tr!("This test cuts longer work to {limit}.", limit)
 }
 
 /// Says under which conditions what happened in a run, and then why, in the words of `locklab run`.
@@ -137,9 +137,9 @@ fn differences_from_file(design: &Design, trial: &Trial) -> Vec<Text> {
     };
     let mut added: BTreeMap<&str, Vec<Text>> = BTreeMap::new();
     for (id, client) in (0..).map(ClientId).zip(&trial.scenario.clients).filter(|_| trial.rival().is_some()) {
-        if design.scenario.clients.iter().all(|known| known.name != client.name) {
-            let model = &design.scenario.settings_of(trial.client_in_file(id)).name;
-            added.entry(model).or_default().push(Text::same(&*client.name));
+        let model = design.scenario.settings_of(trial.client_in_file(id));
+        if !design.scenario.clients.iter().any(|known| known.name == client.name && known.steps == model.steps) {
+            added.entry(&model.name).or_default().push(Text::same(&*client.name));
         }
     }
     let added = added.into_iter().map(|(model, names)| {

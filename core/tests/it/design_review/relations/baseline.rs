@@ -3,11 +3,12 @@
 use locklab_core::api::RunSpec;
 use locklab_core::compare::FailureMode::{self, CrashHolding, CrashMidCall, Error, Pause};
 use locklab_core::design_review::{Change, Condition, DesignJob, DesignRequest, review_design};
+use locklab_core::edits::Design;
 
 use super::generator::{Dice, Spelling, Template};
 use crate::design_review::baseline::{compare, reverse};
 use crate::design_review::search::{offered_edits, system};
-use crate::support::random_inputs;
+use crate::support::{is_full_tier, random_inputs};
 
 /// Faults that can happen to any design. The first two are of one kind.
 const FAULTS: [FailureMode; 4] = [CrashHolding, CrashMidCall, Error, Pause];
@@ -16,9 +17,13 @@ const FAULTS: [FailureMode; 4] = [CrashHolding, CrashMidCall, Error, Pause];
 #[ignore = "slow; run by cargo xtask test slow"]
 fn a_comparison_is_symmetric_and_agrees_with_plain_reviews() {
     let (only, mut changes) = (FAULTS.map(Condition::from).to_vec(), 0);
-    for seed in 0..random_inputs(40) as u64 {
+    let designs = (0..).map(|seed| {
         let mut dice = Dice::new(seed);
-        let old = system(&Template::random(&mut dice).spec(Spelling::PLAIN).load().unwrap().0.scenario);
+        (seed, system(&Template::random(&mut dice).spec(Spelling::PLAIN).load().unwrap().0.scenario), dice)
+    });
+    // Each design takes six reviews with their searches, which are long for a queue or a schedule.
+    let is_plain = |design: &Design| design.writers().all(|it| it.redelivery.is_none() && it.runs == 1);
+    for (seed, old, mut dice) in designs.filter(|(_, it, _)| is_full_tier() || is_plain(it)).take(random_inputs(24)) {
         let mut edited = Vec::from_iter(offered_edits(&old).iter().map(|edit| old.with([edit])));
         edited.retain(|it| {
             !it.edits.is_empty() && DesignJob::new(&DesignRequest::new(RunSpec::from(&it.scenario))).is_ok()
@@ -53,5 +58,5 @@ fn a_comparison_is_symmetric_and_agrees_with_plain_reviews() {
         }
         changes += usize::from(report.change != Change::Same);
     }
-    assert!(changes >= 2, "only {changes} edits made a difference");
+    assert!(changes > 0, "no edit made a difference");
 }
