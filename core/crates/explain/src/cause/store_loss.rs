@@ -52,7 +52,7 @@ fn blame_fault<'a>(trace: &Trace<'a>, fault: TracedFault, lost: &Text) -> Option
                 trace.faults(fault.position..NEVER).find(|later| matches!(later.event, FaultEvent::Promoted { .. }))?;
             let claim = Statement::new(
                 blame_fault(trace, promotion, lost)?.claim.exact,
-                tr!("{node} went down, and the replica that took over did not have {lost}.", node, lost),
+                tr!("{node} went down, and the replica that was promoted did not have {lost}.", node, lost),
             );
             return Some(
                 CauseKind::DataLoss.at(fault.position, Statement { faults: vec![promotion.position], ..claim }),
