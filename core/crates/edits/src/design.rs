@@ -116,11 +116,17 @@ impl Design {
 
     /// Returns the shortest lease that the application asks for, as the servers grant it.
     pub fn ttl(&self) -> Span {
+        self.leases().0
+    }
+
+    /// Returns the shortest and the longest lease that a client asks for.
+    pub fn leases(&self) -> (Span, Span) {
         let settings = &self.scenario.lock;
         let params = Params { extra: settings.extra.clone(), ..self.lock.default_params("".into(), Vec::new()) };
         let default = self.lock.explicit_lease(&params).unwrap_or(self.scenario.granted_ttl(&self.lock));
         let acquires = self.steps().filter(|step| matches!(step, ClientStep::Lock { .. }));
-        acquires.map(|step| step.ttl().unwrap_or(default)).min().unwrap_or(default)
+        let leases = Vec::from_iter(acquires.map(|step| step.ttl().unwrap_or(default)));
+        (*leases.iter().min().unwrap_or(&default), *leases.iter().max().unwrap_or(&default))
     }
 
     /// Returns the lease that the servers would grant for `requested`.

@@ -150,3 +150,10 @@ fn a_proviso_is_worse_than_none_and_so_is_a_smaller_one() {
     assert_eq!(compare(&plain, &long, &only).summary.english(), "Worse: from safe to safe with a proviso");
     assert_eq!([compare(&long, &short, &only).change, compare(&short, &long, &only).change], [Worse, Better]);
 }
+
+#[test]
+fn the_wait_after_a_crash_is_the_longest_lease_of_any_client() {
+    let short = "B.steps=['lock ttl=5s', 'read', '2s', 'write', 'unlock']";
+    let [old, new] = [&["ttl=30s", short][..], &["ttl=30s"]].map(|settings| design(UPDATE, settings));
+    assert_eq!(compare(&old, &new, &[FailureMode::Evict.into()]).wait_after_crash, None);
+}

@@ -1,6 +1,5 @@
 //! The verdict on one design under the faults of both files, which comes first in the order of two designs.
 
-use locklab_history::ClientStep;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 
@@ -32,10 +31,7 @@ impl Standing {
         let own = side.own.current();
         let verdict = if side.broken_by_other_faults().is_some() { Verdict::Broken } else { side.own.verdict(own) };
         let wait_after_crash = match own.design.takes_lock() {
-            true => {
-                let locks = own.design.steps().filter(|step| matches!(step, ClientStep::Lock { .. }));
-                locks.map(|step| step.ttl().unwrap_or(own.design.ttl())).max().filter(|_| own.design.lock.has_lease)
-            }
+            true => own.design.lock.has_lease.then(|| own.design.leases().1),
             false => Some(Span::ZERO),
         };
         Standing {
