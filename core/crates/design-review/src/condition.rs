@@ -64,7 +64,7 @@ pub(super) enum Group {
 
 /// Failure modes that a reader takes for one kind of trouble.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Family {
+pub(super) enum Family {
     Pause,
     Crash,
     Error,

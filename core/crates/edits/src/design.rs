@@ -125,8 +125,10 @@ impl Design {
         let params = Params { extra: settings.extra.clone(), ..self.lock.default_params("".into(), Vec::new()) };
         let default = self.lock.explicit_lease(&params).unwrap_or(self.scenario.granted_ttl(&self.lock));
         let acquires = self.steps().filter(|step| matches!(step, ClientStep::Lock { .. }));
-        let leases = Vec::from_iter(acquires.map(|step| step.ttl().unwrap_or(default)));
-        (*leases.iter().min().unwrap_or(&default), *leases.iter().max().unwrap_or(&default))
+        let leases = acquires.map(|step| step.ttl().unwrap_or(default)).map(|lease| (lease, lease));
+        leases
+            .reduce(|(shortest, longest), (lease, _)| (shortest.min(lease), longest.max(lease)))
+            .unwrap_or((default, default))
     }
 
     /// Returns the lease that the servers would grant for `requested`.

@@ -149,15 +149,13 @@ impl<'a> Row<'a> {
 
     /// Returns whether the design with this index has the harm of the other's `failure` under this kind of fault.
     pub fn has_in_family(&self, index: usize, failure: &Failure, rows: &[Row]) -> bool {
-        let family = |row: &Row| {
-            (row.condition == SLOW_WORK, row.condition.mode().filter(|_| row.condition != SLOW_WORK).map(Family::of))
-        };
-        let kindred = rows
-            .iter()
-            .filter(|row| family(row) == family(self) && (family(row).1.is_some() || row.title == self.title));
+        let family = |row: &Row| row.condition.mode().filter(|_| row.condition != SLOW_WORK).map(Family::of);
+        // A row without a family, such as that of a file's own faults, stands alone.
+        let is_kindred =
+            |row: &&Row| family(row) == family(self) && (family(self).is_some() || row.title == self.title);
         let [design, other] = [index, 1 - index].map(|it| self.results[it].design);
         let phrase = harm_phrase(failure, other);
-        kindred.flat_map(|row| &row.results[index].failures).any(|known| {
+        rows.iter().filter(is_kindred).flat_map(|row| &row.results[index].failures).any(|known| {
             is_covered((failure.harm, other), (known.harm, design)) || harm_phrase(known, design) == phrase
         })
     }
