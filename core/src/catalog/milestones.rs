@@ -11,6 +11,7 @@ pub fn all() -> impl Iterator<Item = (&'static str, Text)> {
 fn description(milestone: Milestone) -> Text {
     let message = match milestone {
         Milestone::Started => msg!("The client starts its steps."),
+        Milestone::BeforeStep => msg!("The client is about to begin a step of any kind."),
         Milestone::AcquireSent => msg!("The client sends an acquire command."),
         Milestone::AcquireExecuted => msg!("A server executes an acquire command."),
         Milestone::ValidityChecked => {

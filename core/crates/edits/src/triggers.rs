@@ -23,6 +23,8 @@ pub fn follow_steps(old: &Scenario, new: &mut Scenario) {
         {
             // The pause was ahead of the update. To follow the call would take it out of harm's way.
             *at = FaultTime::milestone(client, Milestone::BeforeWrite);
+        } else if milestone == Milestone::BeforeStep {
+            at.occurrence = renumber(at.occurrence, &before.steps, &after.steps).unwrap_or(at.occurrence);
         } else if let Some(occurrence) =
             renumber(at.occurrence, &targets(before, milestone), &targets(after, milestone))
         {
@@ -55,7 +57,7 @@ fn targets(client: &ClientSettings, milestone: Milestone) -> Vec<Option<CellId>>
 }
 
 /// Finds the same request, in the same pass through the steps.
-fn renumber(occurrence: u32, old: &[Option<CellId>], new: &[Option<CellId>]) -> Option<u32> {
+fn renumber<T: PartialEq>(occurrence: u32, old: &[T], new: &[T]) -> Option<u32> {
     let earlier = occurrence as usize - 1;
     let (passes, index) = (earlier.checked_div(old.len())?, earlier % old.len());
     let repeats = old[..index].iter().filter(|target| **target == old[index]).count();

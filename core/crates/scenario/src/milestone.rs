@@ -9,6 +9,8 @@ use locklab_history::{Access, ClientStep, Ending};
 pub enum Milestone {
     /// The client started an iteration of its steps.
     Started,
+    /// The client is about to begin a step of any kind.
+    BeforeStep,
     /// The client sent an acquire command.
     AcquireSent,
     /// A server executed an acquire command.
@@ -77,8 +79,9 @@ pub enum Milestone {
 
 impl Milestone {
     /// All milestones with their names in scenario files, in execution order.
-    pub const ALL: [(&'static str, Milestone); 33] = [
+    pub const ALL: [(&'static str, Milestone); 34] = [
         ("started", Milestone::Started),
+        ("before-step", Milestone::BeforeStep),
         ("acquire-sent", Milestone::AcquireSent),
         ("acquire-executed", Milestone::AcquireExecuted),
         ("validity-checked", Milestone::ValidityChecked),
@@ -187,7 +190,7 @@ impl Milestone {
     pub fn is_reachable(self, steps: &[ClientStep]) -> bool {
         let any = |predicate: fn(&ClientStep) -> bool| steps.iter().any(predicate);
         match self {
-            Milestone::Started | Milestone::Finished => true,
+            Milestone::Started | Milestone::BeforeStep | Milestone::Finished => true,
             Milestone::AcquireSent
             | Milestone::AcquireExecuted
             | Milestone::ValidityChecked

@@ -148,6 +148,7 @@ impl TriggerMatcher {
         let is_reached = |reached: Option<Milestone>| reached.is_some_and(|reached| milestone.includes(reached));
         match (milestone, event) {
             (Milestone::Started, ClientEvent::Started { .. })
+            | (Milestone::BeforeStep, ClientEvent::Step { .. })
             | (Milestone::Acquired, ClientEvent::Entered { .. })
             | (Milestone::Finished, ClientEvent::Finished { .. }) => true,
             (_, ClientEvent::Step { step }) => is_reached(Milestone::before(*step)),
@@ -191,8 +192,9 @@ pub fn last_trigger(events: &[Event]) -> Option<(Trigger, u32)> {
 
 /// Returns the time of an error that is to strike the last step that `client` has begun in `events`.
 ///
-/// No trigger names the start of work, for example. In `read, 1s, 2s`, it is `A.read` for the first work, and
-/// `A.read + 1us` for the second.
+/// It is given by the last named event, which an edit of other steps does not move. In `read, 1s, 2s`, it is `A.read`
+/// for the first work, and `A.read + 1us` for the second. After a step that has neither an event nor a duration, such
+/// as a nested `lock`, only the step's number is left: `A.before-step #3`.
 pub fn time_before_step(events: &[Event], client: ClientId) -> Option<FaultTime> {
     let is_step = |it: &Event| matches!(it.kind, EventKind::Client { client: own, event: ClientEvent::Step { .. } } if own == client);
     let step = events.iter().rposition(is_step)?;
@@ -200,7 +202,10 @@ pub fn time_before_step(events: &[Event], client: ClientId) -> Option<FaultTime>
     let named = (0..=step).rfind(|at| is_own(&events[*at]) && trigger_of(&events[*at], &events[..=*at]).is_some())?;
     let (trigger, occurrence) = last_trigger(&events[..=named])?;
     let delay = match events[named..step].iter().rfind(|event| is_step(event)) {
-        Some(earlier) if earlier.at == events[step].at => return None,
+        Some(earlier) if earlier.at == events[step].at => {
+            let numbered = FaultTime::milestone(client, Milestone::BeforeStep);
+            return Some(FaultTime { occurrence: occurrences(&numbered.trigger, events), ..numbered });
+        }
         Some(earlier) => earlier.at.since(events[named].at) + Span(1),
         None => Span::ZERO,
     };

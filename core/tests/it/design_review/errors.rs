@@ -28,6 +28,18 @@ fn only_an_error_lets_a_client_go_on_without_the_lock() {
 }
 
 #[test]
+fn an_error_is_tested_in_work_that_begins_in_the_instant_of_a_nested_lock() {
+    for lock in ["redisson", "zookeeper"] {
+        let file = format!(
+            "title = 'Nested'\nlock.kind = '{lock}'\nresource.kind = 'ledger'\n[[client]]\nname = 'A'\ncount = 2\n\
+             steps = ['lock', 'lock', '1s', 'unlock on=success', 'atomic', 'unlock']"
+        );
+        let review = review_under(FailureMode::Error, RunSpec::new(ScenarioSource::new("nested", &file)));
+        assert_eq!(review.diagnosis.verdict, Verdict::AtRisk, "{lock}");
+    }
+}
+
+#[test]
 fn a_consumer_that_puts_its_message_back_loses_it_only_with_its_last_delivery() {
     let requeue = "on_acquire_failure=requeue";
     for queue in [&["deliveries=2"][..], &["redeliver_after=", "visibility_timeout=30s"]] {

@@ -58,8 +58,7 @@ fn an_error_strikes_each_step_and_leaves_only_the_unlocks_that_are_meant_for_it(
         let [inner, outer] = pick([select(&UNLOCKS[..]), select(&UNLOCKS[..])], &mut runner);
         let shapes = vec![vec![a, "lock", b, c, outer, d], vec!["lock", a, "lock", b, c, inner, d, outer, e]];
         let steps = pick(select(shapes), &mut runner);
-        // No trigger names the end of a nested lock or unlock, so those must take time.
-        let file = program(&steps, "[network]\nlatency = '1ms'");
+        let file = program(&steps, pick(select(&["", "[network]\nlatency = '1ms'"][..]), &mut runner));
         let plain = run(&file, "redisson").history;
         assert_eq!((effects(&plain), releases(&plain)), expected(&steps, steps.len()), "{steps:?}");
 

@@ -240,6 +240,9 @@ impl Task {
                 let inner = inner.replace("read $data", dice.pick(&["read $data", "read $data for-update"]));
                 format!("'lock', 'begin', '{inner}', 'commit', 'unlock'")
             }
+            "redisson" | "zookeeper" if dice.one_in(3) => {
+                format!("'lock', 'lock', '{inner}', '{}', 'unlock'", dice.pick(&["unlock", "unlock on=success"]))
+            }
             _ => format!("'lock', '{inner}', 'unlock'"),
         }
     }
