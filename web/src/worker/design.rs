@@ -1,10 +1,17 @@
 //! Lays out a design review for the page.
 
+use std::collections::BTreeMap;
+
 use locklab_core::api::{Interim, Job};
 use locklab_core::design_review::{DesignJob, DesignReport, DesignSlide, Diagnosis};
 use locklab_core::i18n::Text;
 use locklab_core::view::document::{Document, Embedding};
 use serde::{Deserialize, Serialize};
+
+use crate::messages::messages;
+
+/// The id of a remedy's button, before its index.
+const APPLY_ID: &str = "apply-";
 
 /// The widths in pixels for which pictures are laid out. On a slide, one fills the width and leaves room for the text.
 const REPORT_WIDTH: u32 = 760;
@@ -17,7 +24,7 @@ pub struct DesignPage {
     pub summary: Text,
     /// The verdict and its reasons, as an HTML element. Everything that comes from the scenario is escaped.
     pub diagnosis: Text,
-    /// The rest of the report, which begins with the fix, in the same form.
+    /// The rest of the report, which begins with the remedies, in the same form.
     pub article: Text,
     /// The report as a self-contained HTML file.
     pub html: Text,
@@ -27,27 +34,42 @@ pub struct DesignPage {
     pub slides: Vec<SlidePage>,
     /// The replay code of the run that fails, which is presented after the first slide.
     pub failure: Option<String>,
-    /// The text of the fixed scenario, if that is another.
-    pub fixed: Option<String>,
-    /// The name in `ruled_out` and the description of each edit that the fix assumes to be possible.
+    /// The text of the scenario with each remedy.
+    pub fixed: Vec<String>,
+    /// The name in `ruled_out` and the description of each edit that a remedy assumes to be possible.
     pub assumptions: Vec<(String, Text)>,
     /// The hints about the scenario, which stand beside the report.
     pub hints: Vec<Text>,
+}
+
+impl DesignPage {
+    /// Returns the index of the remedy whose button has this id.
+    pub fn remedy_of_button(id: &str) -> Option<usize> {
+        id.strip_prefix(APPLY_ID)?.parse().ok()
+    }
 }
 
 impl From<&DesignReport> for DesignPage {
     fn from(report: &DesignReport) -> DesignPage {
         let document = Document::build(|doc| report.write(doc));
         let linked = Document::build(|doc| report.write_advice_with_links(doc));
-        let advice = Embedding { id: "advice", timeline_width: REPORT_WIDTH, ..Embedding::default() };
+        let advice = |language| {
+            let label = messages(language).apply;
+            let controls = (0..report.remedies.len()).map(|index| {
+                let button = format!(r#"<button type="button" class="apply" id="{APPLY_ID}{index}">{label}</button>"#);
+                (DesignReport::anchor_of_remedy(index), button)
+            });
+            Embedding { id: "advice", timeline_width: REPORT_WIDTH, controls: controls.collect() }
+        };
+        let assumptions = BTreeMap::from_iter(report.remedies.iter().flat_map(|remedy| remedy.assumptions.clone()));
         DesignPage {
             summary: report.diagnosis.summary.clone(),
             failure: report.diagnosis.example.as_ref().and_then(|it| Some(it.before.replay_code.as_ref()?.to_string())),
-            fixed: report.has_fix().then(|| report.fixed_scenario.clone()),
-            assumptions: report.steps.iter().flat_map(|step| step.assumptions.clone()).collect(),
+            fixed: report.remedies.iter().map(|remedy| remedy.scenario.clone()).collect(),
+            assumptions: assumptions.into_iter().collect(),
             hints: report.hints.clone(),
             diagnosis: DiagnosisPage::from(report.diagnosis.clone()).article,
-            article: Text::from_fn(|language| linked.html_article(language, &advice)),
+            article: Text::from_fn(|language| linked.html_article(language, &advice(language))),
             slides: report.slides().into_iter().map(SlidePage::from).collect(),
             html: Text::from_fn(|language| document.html(language)),
             markdown: Text::from_fn(|language| document.markdown(language)),

@@ -94,18 +94,17 @@ fn spec(source: &ScenarioSource, selection: &Selection, args: &ReviewArgs) -> Re
     }
 }
 
-/// Writes the scenario with the steps of the advice. The exit status is that of a review of that file.
+/// Writes the scenario with the default remedy. The exit status is that of a review of that file.
 fn write_fix(report: &DesignReport, file: &Path, language: Language) -> Result<Exit, CliError> {
     note(&report.diagnosis.summary, language);
-    for step in &report.steps {
-        let is_left_out = !step.is_written() && !step.edits.is_empty();
-        note(
-            &if is_left_out { tr!("{summary} (not written)", summary = step.summary) } else { step.summary.clone() },
-            language,
-        );
+    for remedy in report.remedies.iter().filter(|remedy| !remedy.is_written()) {
+        note(&tr!("Not written: {summary}", summary = remedy.summary), language);
     }
-    if let Some(last) = report.steps.iter().rfind(|step| step.is_written()) {
-        note(&last.outcome, language);
+    report.unlisted.iter().chain(&report.reason_against_first).for_each(|text| note(text, language));
+    if let Some(written) = report.steps.first() {
+        let [summary, outcome] = written.paragraphs();
+        note(&tr!("Written: {summary}", summary), language);
+        note(&outcome, language);
     } else if !report.passed() {
         note(&tr!("nothing was written"), language);
         return Ok(Exit::Failure);

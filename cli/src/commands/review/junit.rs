@@ -32,7 +32,8 @@ pub fn render_design(report: &DesignReport, language: Language) -> String {
         Verdict::Broken | Verdict::AtRisk => JunitStatus::Failed,
         Verdict::NotJudged | Verdict::Undecided => JunitStatus::Error,
     };
-    let advice = report.steps.iter().map(|step| step.summary.clone());
+    let remedies = report.remedies.iter().flat_map(|remedy| remedy.paragraphs());
+    let advice = report.leaving.clone().into_iter().chain(remedies).chain(report.unlisted.clone());
     let details = report.diagnosis.reasons.iter().cloned().chain(advice).collect();
     let verdict = case(&report.scenario, "verdict", status, report.diagnosis.summary.clone(), details);
     let tests = report.current().cells.iter().map(|cell| {

@@ -222,7 +222,7 @@ impl Case {
         for line in lines_of(self.code.schema.english(), side) {
             let (statement, comment) = line.split_once("-- ").unwrap_or((line, ""));
             world.counts_found_rows |= comment.starts_with("Connect with CLIENT_FOUND_ROWS");
-            world.has_run_per_item |= comment.starts_with("run_id is made from the data's id alone");
+            world.has_run_per_item |= comment.starts_with("run_id is the same in every request for that data");
             if !statement.is_empty() {
                 world.server.observe(&statement.replace(":lock_name", "'lock'"));
             }

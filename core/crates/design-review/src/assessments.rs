@@ -11,7 +11,7 @@ use crate::Assessment;
 pub(crate) enum DesignId {
     /// The design in the user's file.
     Current,
-    /// One with edits. They are numbered as the review comes to them.
+    /// One with edits, or with other work. They are numbered as the review comes to them.
     Edited(usize),
 }
 
@@ -29,7 +29,7 @@ impl Assessments {
 
     /// Adds a design unless it is known.
     pub fn add(&mut self, design: Design) -> DesignId {
-        if design.edits.is_empty() {
+        if design.edits.is_empty() && design.scenario == self.current.design.scenario {
             return DesignId::Current;
         }
         let is_same = |known: &Assessment| {

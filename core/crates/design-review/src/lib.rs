@@ -1,4 +1,4 @@
-//! The design review: judges the design in a scenario file, and finds its fix.
+//! The design review: judges the design in a scenario file, and lists its remedies.
 //!
 //! | Type | What it is |
 //! | --- | --- |
@@ -16,9 +16,8 @@
 //!    Each run gets the [`RunVerdict`](locklab_checker::RunVerdict) of `locklab run`, and only a failure of the
 //!    lock alone can be [excused](ConditionResult::lock_failure). So the review must choose tests that a sound design
 //!    passes: `ending` sees to it that its faults end, and `fidelity` that its clients act as the file's do.
-//! 2. If it fails, [`locklab_edits::fix::find`] looks up the remedy for its worst failure. The design with that remedy
-//!    gets the same tests, and if they refute it, the next remedy is tried (`review::step`).
-//! 3. Step 2 is repeated once, for the worst failure that remains.
+//! 2. If it fails, [`locklab_edits::fix`] has the remedies for its worst failure. The design with each of them gets the
+//!    same tests, and is listed if it helps and is not worse by the `order` of designs (`review::remedies`).
 //!
 //! A [`Review`] only says which tests to run next. A [`DesignJob`] runs them, and returns the [`DesignReport`].
 //! A [`CompareJob`] makes step 1 for the file with each of several locks, and a [`BaselineJob`] for two files.
@@ -34,7 +33,7 @@ mod assessments;
 mod attack;
 
 mod baseline;
-pub use baseline::{BaselineJob, BaselineReport, BaselineRequest, Change};
+pub use baseline::{BaselineJob, BaselineReport, BaselineRequest};
 
 mod budget;
 pub use budget::{Budget, Effort};
@@ -67,6 +66,9 @@ pub use job::{DesignJob, DesignRequest, review_design};
 mod lock_need;
 
 mod model_check;
+
+mod order;
+pub use order::Change;
 
 mod protect;
 pub use protect::with_protection;

@@ -1,11 +1,10 @@
 //! The pieces of work in a review. They only read the review, so that many can run at once.
 
-use locklab_edits::fix::Advice;
-
 use super::assessments::DesignId;
 use super::attack::Attack;
 use super::budget::{Effort, STATES_IF_INCOMPLETE};
 use super::model_check::{Checked, IsStopped, ModelCheck};
+use super::review::{Attempt, Lookup};
 use super::{Assessment, Condition, ConditionResult, Review, TestBed};
 
 /// One piece of work on one design.
@@ -21,8 +20,10 @@ pub(super) enum Work {
     /// See [`TestBed::withstands_failure_of_lock`].
     FailureOfLock,
     ModelCheck(Attack),
-    /// The next remedy for the step of the advice that has this index.
-    Lookup(usize),
+    /// The remedies for the worst failure.
+    Lookup,
+    /// A second remedy for the design that one has left broken.
+    Join,
 }
 
 /// How many of a condition's runs are needed.
@@ -45,7 +46,8 @@ pub(super) enum Outcome {
     Runs(Box<ConditionResult>),
     WithstandsFailureOfLock(bool),
     ModelCheck(Attack, Checked),
-    Lookup(usize, Box<Advice>),
+    Lookup(Lookup),
+    Join(Option<Box<Attempt>>),
     /// The design cannot run.
     Unsupported,
 }
@@ -76,7 +78,8 @@ impl Review {
             (Ok(test_bed), Work::ModelCheck(attack)) => {
                 Outcome::ModelCheck(attack, self.model_check(assessment, test_bed, attack, is_stopped))
             }
-            (Ok(_), Work::Lookup(step)) => Outcome::Lookup(step, self.look_up(step, is_stopped).into()),
+            (Ok(_), Work::Lookup) => Outcome::Lookup(self.look_up()),
+            (Ok(_), Work::Join) => Outcome::Join(self.join(assessment).map(Box::new)),
         };
         TaskResult { outcome, effort }
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use locklab_api::replay::ChoiceSpec;
 use locklab_checker::{Harm, Property, Verdict};
 use locklab_compare::sweep::{FAULTY_CLIENT, RunOutcome, SweptWorkload};
-use locklab_edits::fix::{TrialRun, Vary};
+use locklab_edits::fix::TrialRun;
 use locklab_edits::{Design, follow_steps, work_time};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
@@ -142,19 +142,19 @@ impl TestBed {
     /// Repeats another design's trial, with the same rival, start times and faults. Returns `None` if this design has
     /// no such rival or server, or if the run does not end.
     pub(super) fn repeat(&self, trial: &Trial) -> Option<Trial> {
-        Some(self.repeat_varied(trial, &|scenario| Some(scenario.clone()))?.0)
+        Some(self.repeat_with_run(trial)?.0)
     }
 
-    /// Like [`TestBed::repeat`], with a variation of the scenario.
-    pub(super) fn repeat_varied(&self, trial: &Trial, vary: Vary) -> Option<(Trial, TrialRun)> {
+    /// Like [`TestBed::repeat`], with the events of the run.
+    pub(super) fn repeat_with_run(&self, trial: &Trial) -> Option<(Trial, TrialRun)> {
         let design = &self.design;
         match trial.origin {
             Origin::File => {
                 let faults = if trial.scenario.faults.is_empty() { Vec::new() } else { design.scenario.faults.clone() };
-                self.run_file(vary(&Scenario { faults, ..design.scenario.clone() })?).ok()
+                self.run_file(Scenario { faults, ..design.scenario.clone() }).ok()
             }
-            Origin::Crowd(crowd) => self.run_crowd(crowd, vary(&crowd.scenario(design))?).ok(),
-            Origin::Workload { staging, .. } => self.repeat_in(self.workload_of(trial.origin)?, staging, trial, vary),
+            Origin::Crowd(crowd) => self.run_crowd(crowd, crowd.scenario(design)).ok(),
+            Origin::Workload { staging, .. } => self.repeat_in(self.workload_of(trial.origin)?, staging, trial),
         }
     }
 
@@ -194,7 +194,7 @@ impl TestBed {
         trial
     }
 
-    fn repeat_in(&self, workload: &Workload, staging: Staging, trial: &Trial, vary: Vary) -> Option<(Trial, TrialRun)> {
+    fn repeat_in(&self, workload: &Workload, staging: Staging, trial: &Trial) -> Option<(Trial, TrialRun)> {
         let (old, lock) = (&trial.scenario, &self.design.lock);
         let mut scenario = workload.without_persistence(workload.staged(lock, staging));
         let requests = workload.hosts.others_in(old);
@@ -208,7 +208,7 @@ impl TestBed {
         }
         follow_steps(old, &mut scenario);
         scenario.liveness_timeout = scenario.liveness_timeout.max(old.liveness_timeout);
-        let scenario = vary(&scenario).filter(|it| workload.next_run.is_none_or(|next_run| stagger(it) < next_run))?;
+        let scenario = Some(scenario).filter(|it| workload.next_run.is_none_or(|next_run| stagger(it) < next_run))?;
         workload.run_to_end(&self.design, scenario, trial.choices.clone(), trial.origin)
     }
 

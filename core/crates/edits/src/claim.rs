@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use locklab_history::{CellId, Guard, ResourceKind};
-use locklab_scenario::{Placeholder, ResourceSettings, Scenario};
+use locklab_history::{CellId, ClientStep, Guard, ResourceKind};
+use locklab_scenario::{ClientSettings, Placeholder, ResourceSettings, Scenario};
 
 use super::{Design, steps};
 
@@ -40,9 +40,23 @@ impl Design {
         CellId(self.scenario.cells().count() as u8 - 1)
     }
 
-    /// Makes all requests for the cell of this name one operation.
-    pub(super) fn name_operations_after(&mut self, cell: Arc<str>) {
-        let operation: Arc<str> = Placeholder::Cell(cell).to_string().into();
-        self.edit_writers(&|client| client.operation = Some(operation.clone()));
+    /// Makes all requests that give the status of this name one state the same operation, such as `paid:{invoice}`.
+    /// The id alone would make a provider take a later refund for a repeat of the payment.
+    pub(super) fn name_operations_after(&mut self, status: Arc<str>) {
+        let old = self.scenario.clone();
+        self.edit_writers(&|client| {
+            let action = new_state(client, &old, &status).unwrap_or("change");
+            client.operation = Some(format!("{action}:{}", Placeholder::Cell(status.clone())).into());
+        });
     }
+}
+
+/// Returns the state that a client gives to the status of this name.
+fn new_state<'a>(client: &ClientSettings, scenario: &'a Scenario, status: &str) -> Option<&'a str> {
+    let cell = scenario.cell_named(status)?;
+    let state = client.steps.iter().filter(|step| step.cell(client.cell) == Some(cell)).find_map(|step| match step {
+        ClientStep::Write { options, .. } | ClientStep::Atomic { options, .. } => options.to,
+        _ => None,
+    });
+    scenario.cell(cell)?.1.states.get(usize::from(state.unwrap_or(1))).map(|state| &**state)
 }

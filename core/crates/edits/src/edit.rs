@@ -324,7 +324,7 @@ pub enum Edit {
     /// given:  resource=[{name='bill',kind='status',states=['open','paid']}] ; third_party.idempotency_key=true
     /// given:  read, call, write to=paid
     /// before: operation=payment
-    /// after:  operation='{bill}'
+    /// after:  operation='paid:{bill}'
     /// ```
     KeyFromData(Arc<str>),
     /// A queue delivers an unfinished operation again.

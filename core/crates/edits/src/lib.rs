@@ -1,4 +1,4 @@
-//! The edits that can be made to a design. `run`, `review` and `compare` all take their advice from [`fix::find`].
+//! The edits that can be made to a design. `run`, `review` and `compare` all take their advice from [`fix`].
 //!
 //! An *edit* is one change, and a *fix* is a tested set of them.
 //!

@@ -31,7 +31,8 @@ impl Design {
     pub(super) fn keep_key(&mut self, old: &Scenario) {
         // Nothing else can tell a job without a record that it is done. A client that waited would do it again.
         self.edit_writers(&|client| {
-            if client.does_work(&old.resources) && old.job_of(client).is_some() {
+            let has_no_record = client.does_work(&old.resources) || (client.every > Span::ZERO && !client.skip_if_done);
+            if has_no_record && old.job_of(client).is_some() {
                 client.change_wait(Some(Span::ZERO));
             }
         });

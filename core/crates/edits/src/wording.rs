@@ -1,5 +1,7 @@
 //! Puts designs and their edits into words.
 
+use std::collections::BTreeSet;
+
 use locklab_checker::Harm;
 use locklab_compare::Protection;
 use locklab_explain::CauseKind;
@@ -8,7 +10,7 @@ use locklab_i18n::{Text, tr};
 use locklab_locks::{LockParameter, LockSpec, MAX_RENEWALS, RENEW_EVERY, ServerRequirement};
 use locklab_scenario::{Adaptation, ClientSettings, EditKind, ResourceSettings};
 
-use crate::fix::{Problem, Symptom};
+use crate::fix::{Fix, Problem, Symptom};
 use crate::{Design, Edit, LockRepair, MisplacedStep};
 
 /// Returns the name of a design's lock, or "no lock".
@@ -19,6 +21,17 @@ pub fn design_name(design: &Design) -> Text {
 /// Says how to get from `current` to `design`, as a clause.
 pub fn instructions(current: &Design, design: &Design) -> Text {
     join_with_and(clauses(current, design, &design.edits))
+}
+
+/// Like [`instructions`], with any condition that the file does not settle.
+pub fn advice(current: &Design, fix: &Fix) -> Text {
+    let conditions = Vec::from_iter(fix.caveats.iter().filter_map(|caveat| caveat.condition()));
+    let advice = instructions(current, &fix.design);
+    if conditions.is_empty() {
+        advice
+    } else {
+        tr!("{advice}, if {conditions}", advice, conditions = join_with_and(conditions))
+    }
 }
 
 /// Says how to make one of the edits of `design`, as a clause.
@@ -81,6 +94,7 @@ pub fn instruction(current: &Design, design: &Design, edit: &Edit) -> Text {
         Edit::Wait(wait) => tr!("wait up to {wait} for the lock", wait),
         Edit::Reentrant => tr!("use a reentrant lock, whose holder skips a nested acquire"),
         Edit::Retry => retry(current, design),
+        Edit::Ttl(ttl) if !(current.takes_lock() && current.lock.has_lease) => tr!("use a TTL of {ttl}", ttl),
         Edit::Ttl(ttl) => match lease_option(design) {
             Some(option) => tr!("raise `{option}` to {ttl}", option, ttl),
             None => tr!("raise the lease to {ttl}", ttl),
@@ -100,9 +114,9 @@ pub fn instruction(current: &Design, design: &Design, edit: &Edit) -> Text {
         }
         Edit::Transaction => tr!("make the updates in one transaction"),
         Edit::KeyFromData(name) if !current.scenario.third_party.idempotency_key => {
-            tr!("send an idempotency key with the call, made from the id of `{name}`", name)
+            tr!("send an idempotency key with the call, made from the action and the id of `{name}`", name)
         }
-        Edit::KeyFromData(name) => tr!("make the idempotency key from the id of `{name}`", name),
+        Edit::KeyFromData(name) => tr!("make the idempotency key from the action and the id of `{name}`", name),
         Edit::WriteKey => tr!("give each update an idempotency key"),
         Edit::CallKey if current.is_call_the_job() => tr!("give the job an idempotency key"),
         Edit::CallKey => tr!("send an idempotency key with the third-party call"),
@@ -202,7 +216,8 @@ fn moved_faults(design: &Design) -> Option<Text> {
 
 /// Names what the file rules out of the remedies that would have come first.
 pub fn exclusion(kinds: &[EditKind]) -> Option<Text> {
-    let names = join_with_and(kinds.iter().map(|kind| Text::same(format!("`{}`", kind.name()))).collect());
+    let names = BTreeSet::from_iter(kinds.iter().map(|kind| format!("`{}`", kind.name())));
+    let names = join_with_and(names.into_iter().map(Text::same).collect());
     (!kinds.is_empty()).then(|| tr!("The file rules out {names}.", names))
 }
 

@@ -10,7 +10,7 @@ use std::rc::Rc;
 
 use locklab_core::i18n::{Language, Text};
 use locklab_core::scenario::Adaptation;
-use yew::{Callback, Html, html};
+use yew::{Callback, Html, MouseEvent, html};
 
 use self::article::article;
 use self::form::Form;
@@ -49,10 +49,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
             Html::from_iter([progress_bar(&progress, activity), provisional(answer, language), diagnosis]),
         ),
         JobStatus::Failed(error) => (None, html! { <div role="alert">{ error_message(&error, language) }</div> }),
-        JobStatus::Done(page) => {
-            let apply = page.fixed.is_some().then(|| button("primary apply", messages.apply, DesignAction::Apply));
-            (Some(present_button(language, dispatch)), report(&page, apply, language))
-        }
+        JobStatus::Done(page) => (Some(present_button(language, dispatch)), report(&page, language, dispatch)),
     };
     html! {
         <main key="design" class="design">
@@ -111,7 +108,11 @@ fn provisional(answer: Option<&Text>, language: Language) -> Html {
     }
 }
 
-fn report(page: &Rc<DesignPage>, apply: Option<Html>, language: Language) -> Html {
+fn report(page: &Rc<DesignPage>, language: Language, dispatch: &Callback<Action>) -> Html {
+    // Raw HTML cannot have Yew listeners, so one handler around it tells the buttons apart by their ids.
+    let on_apply = dispatch.filter_reform(|event: MouseEvent| {
+        Some(Action::Design(DesignAction::Apply(DesignPage::remedy_of_button(&browser::input::target_id(&event)?)?)))
+    });
     let download = |label: &'static str, file: &'static str, mime: &'static str, content: fn(&DesignPage) -> &Text| {
         let page = page.clone();
         let onclick = move |_| browser::files::download(file, mime, content(&page).in_language(language));
@@ -119,9 +120,8 @@ fn report(page: &Rc<DesignPage>, apply: Option<Html>, language: Language) -> Htm
     };
     html! {
         <>
-            <div class="recommendation">
+            <div class="recommendation" onclick={move |event| _ = on_apply.emit(event)}>
                 { article("problem", &page.diagnosis, language) }
-                { apply }
                 { article("advice", &page.article, language) }
             </div>
             for hint in &page.hints {

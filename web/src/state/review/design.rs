@@ -33,8 +33,8 @@ pub enum DesignAction {
     Edit(FormEdit),
     /// Shows why the text in a field is no answer.
     Refuse(Error),
-    /// Replaces the scenario with the recommended one.
-    Apply,
+    /// Edits the scenario by the remedy with this index.
+    Apply(usize),
     /// Shows the slide with this index, if the review has one. The failure comes between the first two.
     Present(usize),
     /// Returns from the slides to the form.
@@ -116,8 +116,8 @@ impl State {
             }
             (DesignAction::Edit(edit), _) => return self.edit_design(|file| edit.apply(file)),
             (DesignAction::Refuse(error), _) => return State { error: Some(error), ..self },
-            (DesignAction::Apply, JobStatus::Done(page)) => {
-                return self.edit_design(|file| Ok(page.fixed.clone().unwrap_or_else(|| file.text().into())));
+            (DesignAction::Apply(index), JobStatus::Done(page)) if index < page.fixed.len() => {
+                return self.edit_design(|_| Ok(page.fixed[index].clone()));
             }
             (DesignAction::Present(index), JobStatus::Done(page)) if index < page.slides.len() => {
                 let passes_failure = matches!((design.slide, index), (Some(0), 1) | (Some(1), 0));
@@ -127,7 +127,7 @@ impl State {
                 return State { design: Some(DesignState { slide: Some(index), ..design }), error: None, ..self };
             }
             (DesignAction::StopPresenting, _) => design.slide = None,
-            (DesignAction::Apply | DesignAction::Present(_), _) => {}
+            (DesignAction::Apply(_) | DesignAction::Present(_), _) => {}
             (DesignAction::Toggle, JobStatus::Running(_)) => design.status = JobStatus::Idle,
             (DesignAction::Toggle, _) => {
                 design.status = JobStatus::Running(JobProgress::default());

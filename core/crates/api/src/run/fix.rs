@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 
 use locklab_checker::{Harm, Property, Report, Target};
-use locklab_edits::fix::{Advice, Caveat, Degradation, Fix, Problem, Symptom, TrialRun, find_for_run};
+use locklab_edits::fix::{Advice, Caveat, Degradation, Problem, Symptom, TestedFix, TrialRun, find_for_run};
 use locklab_edits::{Design, wording};
 use locklab_history::time::Span;
 use locklab_history::{Environment, EventKind, History, Outcome};
@@ -104,15 +104,7 @@ struct FailedRun {
     is_live: bool,
 }
 
-/// A remedy, the problem that it is for, and the run that results.
-struct Step {
-    problem: Problem,
-    fix: Fix,
-    run: TrialRun,
-}
-
 impl FailedRun {
-    /// Looks up a remedy and, if the same run then fails for another reason, a second one.
     fn solve(&self) -> Option<RunFix> {
         let run = TrialRun::new(&self.design, &self.design.scenario)?;
         let is_repeated = |problem: &Problem| match problem.symptom {
@@ -123,30 +115,19 @@ impl FailedRun {
             return self
                 .without_edits(tr!("No edit was tested, because an ordinary simulation does not repeat this harm."));
         };
-        let Advice { fix, excluded } = find_for_run(&self.design, &run, problem, None);
+        let Advice { tested, excluded } = find_for_run(&self.design, &run, problem);
         let ruled_out = wording::exclusion(&excluded);
-        let Some(first) = fix.and_then(|fix| Step::new(problem, fix)) else {
+        let Some(tested) = tested else {
             return Some(RunFix { ruled_out, ..self.without_edits(wording::no_remedy(problem, &self.design))? });
         };
-        let (fixed, second) = (&first.fix.design, first.next());
-        let advice = wording::instructions(&self.design, fixed);
-        let mut sentences = match first.fix.is_mitigation {
-            true => vec![tr!("No tested remedy removes this harm. To lessen it, {advice}.", advice)],
-            false => vec![tr!("{edits}.", edits = advice.capitalized())],
-        };
-        sentences.extend(first.describe(&self.design));
-        if let Some(second) = &second {
-            let advice = wording::instructions(&fixed.adopted(), &second.fix.design);
-            sentences.push(tr!("For that, {advice}.", advice));
-            sentences.extend(second.describe(&fixed.adopted()));
-        }
+        let mut sentences = vec![tr!("{edits}.", edits = wording::advice(&self.design, &tested.fix).capitalized())];
+        sentences.extend(describe(&tested, problem, &self.design));
         sentences.extend(self.is_live.then(|| tr!("The fix was simulated, not run live.")));
-        let steps = || [&first].into_iter().chain(&second);
         Some(RunFix {
             text: sentences.into_iter().reduce(|left, right| tr!("{left} {right}", left, right))?,
             ruled_out,
-            edits: steps().flat_map(|step| step.fix.design.edit_ids()).collect(),
-            scenario: steps().last().map(|step| step.fix.design.scenario.to_toml()),
+            edits: tested.fix.design.edit_ids(),
+            scenario: Some(tested.fix.design.scenario.to_toml()),
         })
     }
 
@@ -156,47 +137,27 @@ impl FailedRun {
     }
 }
 
-impl Step {
-    fn new(problem: Problem, fix: Fix) -> Option<Step> {
-        Some(Step { problem, run: TrialRun::new(&fix.design, &fix.design.scenario)?, fix })
-    }
-
-    /// Returns the harm that the run still has.
-    fn remaining(&self) -> Option<Problem> {
-        Problem::of_run(&self.run).filter(|problem| matches!(problem.symptom, Symptom::Harm(_)))
-    }
-
-    fn next(&self) -> Option<Step> {
-        let problem = self.remaining().filter(|_| !self.fix.is_mitigation)?;
-        let fix = find_for_run(&self.fix.design.adopted(), &self.run, problem, Some(&self.fix)).fix?;
-        Step::new(problem, fix).filter(|step| !step.fix.is_mitigation)
-    }
-
-    /// Says what the instructions for the edits of `base` leave out, how the run then ends, and what that costs.
-    fn describe(&self, base: &Design) -> impl Iterator<Item = Text> {
-        let Step { problem, fix: Fix { design, caveats, is_mitigation, .. }, run } = self;
-        let result = match (self.remaining(), problem.symptom) {
-            (Some(_), _) => {
-                run.report.headline(&run.history).event.map(|rest| tr!("What remains is that {rest}.", rest))
-            }
-            (None, Symptom::Harm(harm)) => Some(describe_result(harm, design, run)),
-            (None, Symptom::Degradation(degradation)) => Some(describe_relief(degradation, run)),
-        };
-        let repeats_work = design.is_job() && run.report.metrics.rejected_writes > 0;
-        let is_only_longer = *is_mitigation && self.remaining().is_none();
-        let costs = caveats.iter().filter_map(|caveat| match caveat {
-            Caveat::Lease => Some(tr!("A long pause can now outlast the lease.")),
-            Caveat::Rejection if rejected_client(run).is_some() => None,
-            other => other.sentence(),
-        });
-        let sentences = [
-            wording::details(base, design),
-            result,
-            repeats_work.then(|| tr!("The work before the write still runs twice.")),
-            is_only_longer.then(|| tr!("A longer fault or other timing brings the harm back.")),
-        ];
-        sentences.into_iter().flatten().chain(costs)
-    }
+/// Says what the instructions for the edits of `base` leave out, how the run then ends, and what that costs.
+fn describe(tested: &TestedFix, problem: Problem, base: &Design) -> impl Iterator<Item = Text> {
+    let (design, run) = (&tested.fix.design, &tested.run);
+    let result = match (tested.remaining(), problem.symptom) {
+        (Some(_), _) => run.report.headline(&run.history).event.map(|rest| tr!("What remains is that {rest}.", rest)),
+        (None, Symptom::Harm(harm)) => Some(describe_result(harm, design, run)),
+        (None, Symptom::Degradation(degradation)) => Some(describe_relief(degradation, run)),
+    };
+    let repeats_work = design.is_job() && run.report.metrics.rejected_writes > 0;
+    let costs = tested.fix.caveats.iter().filter_map(|caveat| match caveat {
+        Caveat::Lease => Some(tr!("A long pause can now outlast the lease.")),
+        Caveat::Rejection if rejected_client(run).is_some() => None,
+        other => other.sentence(),
+    });
+    let sentences = [
+        wording::details(base, design),
+        result,
+        repeats_work.then(|| tr!("The work before the write still runs twice.")),
+        (!tested.holds).then(|| tr!("A longer fault or other timing brings the harm back.")),
+    ];
+    sentences.into_iter().flatten().chain(costs)
 }
 
 /// Returns the name of the first client whose request the store has rejected, if that made it fail.

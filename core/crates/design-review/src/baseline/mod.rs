@@ -1,33 +1,24 @@
 //! Says whether a change has made a design worse: `locklab review NEW --baseline OLD`.
 //!
 //! Both designs get all tests of a review, slow work, and the faults that the other file states. `order` compares
-//! them: first by their `standing`, and then `row` by row. The `report` ends with a plain review of the new design.
+//! them. The `report` ends with a plain review of the new design.
 
-mod order;
 mod report;
 pub use report::BaselineReport;
-mod row;
-pub use row::Change;
-mod standing;
 
 use locklab_api::{Checkpoint, Error, Job, RunSpec, StopReason, TaskProgress};
 use locklab_compare::FailureMode;
 use locklab_compare::sweep::FAULTY_CLIENT;
 use locklab_edits::Design;
 use locklab_i18n::tr;
-use locklab_scenario::{Fault, FaultKind, FaultTime, Milestone, Scenario};
+use locklab_scenario::{Fault, FaultTime, Milestone, Scenario};
 
-use self::standing::{Grade, Standing};
 use crate::adjustment::Adjustment;
 use crate::expected::Expected;
-use crate::failure::Failure;
 use crate::job::check_faults;
+use crate::order::{Grade, SLOW_WORK, Side, Standing, Tested, has_same_faults};
 use crate::review::Rigor;
-use crate::{
-    Condition, DesignJob, DesignReport, DesignRequest, Review, Scope, Stage, Task, TaskResult, TestBed, Verdict,
-};
-
-const SLOW_WORK: Condition = Condition::Mode(FailureMode::LongWork);
+use crate::{Condition, DesignJob, DesignReport, DesignRequest, Review, Scope, Stage, Task, TaskResult, TestBed};
 
 /// Two versions of a design.
 #[derive(Clone, Debug)]
@@ -44,7 +35,7 @@ pub struct BaselineRequest {
 #[derive(Debug)]
 pub struct BaselineJob {
     /// The old design's, and then the new one's.
-    sides: [Side; 2],
+    sides: [Reviews; 2],
     /// The plain review of the new design, which follows the comparison.
     remains: Option<Review>,
     request: BaselineRequest,
@@ -53,7 +44,7 @@ pub struct BaselineJob {
 
 /// The tests of one design.
 #[derive(Debug)]
-struct Side {
+struct Reviews {
     /// As its file describes it.
     own: Review,
     /// With the faults of the other file, if those are different and can happen to it.
@@ -78,7 +69,7 @@ impl BaselineJob {
         let mut selected = request.only.clone();
         selected.retain(|condition| *condition != SLOW_WORK);
         check_faults(&selected, &designs.each_ref().map(Condition::all).concat())?;
-        let [old, new] = [0, 1].map(|index| Side::new(&designs, index, &request.only));
+        let [old, new] = [0, 1].map(|index| Reviews::new(&designs, index, &request.only));
         Ok(BaselineJob { sides: [old?, new?], remains: None, request: request.clone(), stopped: None })
     }
 
@@ -91,31 +82,26 @@ impl BaselineJob {
 
     /// Plans the review of the new design, unless it is safe without a proviso.
     fn plan_review(&self) -> Option<Review> {
-        let side = &self.sides[1];
+        let side = self.sides[1].side();
         Standing::of(side).grade().filter(|grade| *grade != Grade::Safe && self.request.has_review)?;
-        let design = side.decisive().current().design.clone();
+        let design = side.decisive().assessment.design.clone();
         let only = self.request.only.clone();
         Some(Review::new(TestBed::new(design).ok()?, Scope { only, ..Scope::default() }))
     }
 }
 
-impl Side {
-    fn broken_by_other_faults(&self) -> Option<&Review> {
-        self.with_other_faults.as_ref().filter(|review| !review.current().failures().is_empty())
+impl Reviews {
+    fn side(&self) -> Side<'_> {
+        let tested = |review| Tested { review, assessment: Review::current(review) };
+        Side {
+            own: tested(&self.own),
+            with_other_faults: self.with_other_faults.as_ref().map(tested),
+            with_slow_work: self.with_slow_work.as_ref().map(tested),
+            needs_searches: true,
+        }
     }
 
-    /// Returns the tests from which the design has its verdict.
-    fn decisive(&self) -> &Review {
-        let is_broken = self.own.verdict(self.own.current()) == Verdict::Broken;
-        self.broken_by_other_faults().filter(|_| !is_broken).unwrap_or(&self.own)
-    }
-
-    /// Returns the failure with which a plain review begins.
-    fn worst_failure(&self) -> Option<Failure> {
-        self.decisive().current().failures().into_iter().next()
-    }
-
-    fn new(designs: &[Design; 2], index: usize, only: &[Condition]) -> Result<Side, Error> {
+    fn new(designs: &[Design; 2], index: usize, only: &[Condition]) -> Result<Reviews, Error> {
         let (design, other) = (&designs[index], &designs[1 - index]);
         let is_stated = |is_in: fn(&Expected) -> bool| designs.iter().any(|it| is_in(&Expected(&it.scenario)));
         let is_selected = |condition: &Condition| match condition.mode() {
@@ -135,24 +121,12 @@ impl Side {
         };
         let slow = Adjustment::of(FailureMode::LongWork, designs).0.apply(design).ok();
         let borrowed = (!has_same_faults(design, other)).then(|| with_faults_of(design, other)).flatten();
-        Ok(Side {
+        Ok(Reviews {
             own: review(design.clone(), &Condition::all(design))?,
             with_other_faults: borrowed.map(|(design, conditions)| review(design, conditions)).transpose()?,
             with_slow_work: slow.filter(|_| is_selected(&SLOW_WORK)).map(|it| review(it, &[])).transpose()?,
         })
     }
-}
-
-/// Returns whether two files state the same kinds of fault, with the same lengths.
-fn has_same_faults(one: &Design, other: &Design) -> bool {
-    let kinds = |it: &Design| {
-        Vec::from_iter(it.scenario.faults.iter().map(|fault| match fault.kind.with_client(FAULTY_CLIENT) {
-            // Each file has its own names for its keys.
-            kind @ (FaultKind::Evict { .. } | FaultKind::Operator { .. }) => Err(kind.fault_type()),
-            kind => Ok(kind),
-        }))
-    };
-    kinds(one) == kinds(other)
 }
 
 /// Returns a design with those faults of another file that can happen to it, and the conditions that inject them.
@@ -205,7 +179,7 @@ impl Job for BaselineJob {
     fn record(&mut self, output: Self::Output) {
         match output {
             Ok(((index, task), result)) => {
-                let reviews = self.sides.iter_mut().flat_map(|Side { own, with_other_faults, with_slow_work }| {
+                let reviews = self.sides.iter_mut().flat_map(|Reviews { own, with_other_faults, with_slow_work }| {
                     [own].into_iter().chain(with_other_faults).chain(with_slow_work)
                 });
                 reviews.chain(&mut self.remains).nth(index).expect("a task has its review").record(task, result);
@@ -220,7 +194,7 @@ impl Job for BaselineJob {
         let remains = self.remains.as_ref().filter(|review| review.stage > Stage::Diagnosis).map(report).transpose()?;
         // Once the review has begun, the comparison is complete.
         Ok(BaselineReport::new(
-            &self.sides,
+            self.sides.each_ref().map(Reviews::side),
             self.stopped.filter(|_| self.remains.is_none()),
             remains,
             self.stopped.is_some() && self.remains.is_some(),

@@ -9,11 +9,8 @@ use locklab_view::RowDetail;
 use locklab_view::document::{Document, Table, TextTone};
 use serde::Serialize;
 
-use super::Side;
-use super::order::Order;
-use super::row::{Change, Loss, Row};
-use super::standing::Standing;
 use crate::failure::Failure;
+use crate::order::{Change, Loss, Order, Row, Side, Standing};
 use crate::report::{doubt, paragraph};
 use crate::{Contrast, DesignReport, Verdict};
 
@@ -86,12 +83,12 @@ pub struct BaselineCell {
 
 impl BaselineReport {
     pub(super) fn new(
-        sides: &[Side; 2],
+        sides: [Side; 2],
         stopped: Option<StopReason>,
         remains: Option<DesignReport>,
         is_review_stopped: bool,
     ) -> BaselineReport {
-        let order = Order { standings: sides.each_ref().map(Standing::of), rows: Row::all(sides) };
+        let order = Order { standings: sides.map(Standing::of), rows: Row::all(sides) };
         let doubts = doubts(sides, &order.standings, stopped);
         let mut rows = Vec::from_iter(order.rows.iter().map(|row| BaselineRow::new(row, &order)));
         let is_tested = |row: &&BaselineRow| row.before.verdict.is_decided() && row.after.verdict.is_decided();
@@ -101,7 +98,7 @@ impl BaselineReport {
             |row: &BaselineRow| [&row.before, &row.after].map(|it| (!it.harms.is_empty()).then(|| it.text.clone()));
         let (first, without_fault) = (rows[0].condition.clone(), texts(&rows[0]));
         rows.retain(|row| texts(row) != [None, None] && (row.condition == first || texts(row) != without_fault));
-        let is_cut_short = sides.iter().any(|side| !side.own.current().cut_short.is_empty());
+        let is_cut_short = sides.iter().any(|side| !side.own.assessment.cut_short.is_empty());
         let scope = [
             Some(tr!("Tested with one fault at a time.")),
             (n > 0)
@@ -109,7 +106,7 @@ impl BaselineReport {
             is_review_stopped.then(|| tr!("The review of the new design was stopped.")),
             is_cut_short.then(|| tr!("Some searches of the model checker were cut short.")),
         ];
-        let shown = remains.as_ref().and(sides[1].worst_failure());
+        let shown = remains.as_ref().and(sides[1].decisive().assessment.failures().into_iter().next());
         BaselineReport {
             change: order.change(),
             summary: order.summary(doubts.is_empty()),
@@ -120,7 +117,7 @@ impl BaselineReport {
             rows,
             doubts,
             scope: scope.into_iter().flatten().collect(),
-            title: sides[1].own.current().design.scenario.title.clone(),
+            title: sides[1].own.assessment.design.scenario.title.clone(),
             introduced: order.losses(1).first().and_then(|row| example(row, shown.as_ref())).map(Box::new),
             remains: remains.map(Box::new),
         }
@@ -154,7 +151,7 @@ impl BaselineReport {
             if let Some(example) = &diagnosis.example {
                 doc.details(tr!("The run, and what to do"), false, |doc| {
                     doc.timeline(example.before.shown(RowDetail::Meaning));
-                    review.write_remedies(doc);
+                    review.write_remedies(doc, false);
                 });
             }
         }
@@ -228,7 +225,7 @@ fn example(row: &Row, shown: Option<&Failure>) -> Option<Contrast> {
     Contrast::new(&failure, assessment, assessment)
 }
 
-fn doubts(sides: &[Side; 2], standings: &[Standing; 2], stopped: Option<StopReason>) -> Vec<Text> {
+fn doubts(sides: [Side; 2], standings: &[Standing; 2], stopped: Option<StopReason>) -> Vec<Text> {
     if let Some(reason) = stopped {
         return vec![tr!(
             "The review was stopped ({reason}), so some faults were not compared.",
@@ -236,8 +233,9 @@ fn doubts(sides: &[Side; 2], standings: &[Standing; 2], stopped: Option<StopReas
         )];
     }
     let doubts = sides.iter().enumerate().filter_map(|(index, Side { own, .. })| {
-        let is_open = standings[index].verdict == Verdict::NotJudged || own.doubt_as_described(own.current()).is_some();
-        let clause = doubt(own, own.current()).filter(|_| is_open)?;
+        let is_open =
+            standings[index].verdict == Verdict::NotJudged || own.review.doubt_as_described(own.assessment).is_some();
+        let clause = doubt(own.review, own.assessment).filter(|_| is_open)?;
         Some(match index {
             0 => tr!("The baseline is not judged: {clause}.", clause),
             _ => tr!("The new design is not judged: {clause}.", clause),

@@ -53,7 +53,7 @@ fn searches_cut_short(review: &Review) -> Option<Text> {
     let assessment = designs.iter().rfind(|assessment| !assessment.cut_short.is_empty())?;
     let text = cut_short(review, assessment, &conditions)?;
     Some(match (review.current().cut_short.is_empty(), designs[1..].iter().any(|it| !it.cut_short.is_empty())) {
-        (true, _) => tr!("{text} That is for the design with the advice.", text),
+        (true, _) => tr!("{text} That is for the design with a remedy.", text),
         (false, false) if designs.len() > 1 => tr!("{text} That is for your design as it is.", text),
         (false, _) => text,
     })
@@ -105,7 +105,7 @@ pub(super) fn coverage(review: &Review, assessment: &Assessment) -> Option<Text>
     } else if std::ptr::eq(assessment, current) {
         tr!("{text} That is for your design as it is.", text)
     } else {
-        tr!("{text} That is for the design with the advice.", text)
+        tr!("{text} That is for the design with a remedy.", text)
     })
 }
 

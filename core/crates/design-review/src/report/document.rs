@@ -1,4 +1,4 @@
-//! Lays out a design review: the verdict, why, the run, up to two steps, and what was tested.
+//! Lays out a design review: the verdict, why, the run, the remedies, and what was tested.
 //!
 //! None of that is ever shortened. A full document (`-v`, Markdown or HTML) adds all that remains, the
 //! assumptions and the evidence, which HTML collapses.
@@ -9,52 +9,77 @@ use locklab_view::document::{Document, Table};
 
 use super::wording::{list, paragraph};
 use super::{DesignCell, DesignFix, DesignReport};
+use crate::Verdict;
 
 impl DesignReport {
     /// Adds the report to `doc`.
     pub fn write(&self, doc: &mut Document) {
         self.diagnosis.write(doc);
-        self.write_advice(doc);
+        self.write_advice(doc, false);
         doc.in_full(|doc| {
             self.write_evidence(doc, self.table());
             self.write_runs(doc);
         });
     }
 
-    /// Adds what follows the diagnosis on the web page, where each result is a link to its run.
+    /// Adds what follows the diagnosis on the web page, where each result is a link to its run, and each remedy has
+    /// an [anchor](DesignReport::anchor_of_remedy).
     pub fn write_advice_with_links(&self, doc: &mut Document) {
-        self.write_advice(doc);
+        self.write_advice(doc, true);
         self.write_evidence(doc, self.results(true));
     }
 
-    fn write_advice(&self, doc: &mut Document) {
-        self.write_remedies(doc);
+    /// Returns the name of the anchor at the remedy with this index.
+    pub fn anchor_of_remedy(index: usize) -> String {
+        format!("remedy-{index}")
+    }
+
+    fn write_advice(&self, doc: &mut Document, has_anchors: bool) {
+        self.write_remedies(doc, has_anchors);
         if !self.remaining.is_empty() {
-            doc.in_full(|doc| doc.section(tr!("What remains"), |doc| doc.bullets(self.remaining.clone())));
+            doc.in_full(|doc| doc.section(self.remaining_heading(), |doc| doc.bullets(self.remaining.clone())));
         }
         doc.gap();
         doc.paragraph(paragraph(self.scope.clone()));
         doc.conclude(self.diagnosis.verdict.tone().text(&self.diagnosis.summary));
     }
 
-    pub(crate) fn write_remedies(&self, doc: &mut Document) {
+    pub(super) fn remaining_heading(&self) -> Text {
+        match self.remedies.iter().position(DesignFix::is_written) {
+            Some(index) => tr!("What remains with remedy {number}", number = index as u64 + 1),
+            None if self.remedies.is_empty() => tr!("What remains"),
+            None => tr!("What remains without a remedy"),
+        }
+    }
+
+    pub(crate) fn write_remedies(&self, doc: &mut Document, has_anchors: bool) {
         doc.gap();
-        self.usual_remedy.iter().for_each(|sentences| doc.paragraph(sentences));
-        for (index, step) in self.steps.iter().enumerate() {
-            doc.gap();
-            if step.edits.is_empty() {
-                doc.paragraph(paragraph([step.summary.clone(), step.explanation()]));
-            } else if index > 0 && !step.is_written() {
-                doc.paragraph(paragraph([tr!("{result}.", result = step.summary), step.explanation()]));
-                doc.in_full(|doc| step.code.write(doc));
-            } else {
-                doc.section(step.heading(), |doc| {
-                    step.code.write(doc);
-                    doc.paragraph(step.explanation());
-                    if index == 0 {
-                        doc.in_full(|doc| self.draw_run_after_fix(doc));
+        self.leaving.iter().for_each(|sentences| doc.paragraph(sentences));
+        doc.section(tr!("Remedies, each tested on its own"), |doc| {
+            for (index, remedy) in self.remedies.iter().enumerate() {
+                doc.step(|doc| {
+                    if has_anchors {
+                        doc.anchor(DesignReport::anchor_of_remedy(index));
                     }
+                    remedy.paragraphs().into_iter().for_each(|text| doc.paragraph(text));
                 });
+            }
+        });
+        doc.gap();
+        self.unlisted.iter().for_each(|sentences| doc.paragraph(sentences));
+        for (index, remedy) in self.remedies.iter().enumerate() {
+            let write_code = |doc: &mut Document| {
+                remedy.code.write(doc);
+                if index == 0 {
+                    doc.in_full(|doc| self.draw_run_after_fix(doc));
+                }
+            };
+            // Whoever may leave the design as it is needs no code, unless that makes it safe for nothing.
+            let is_free = remedy.verdict == Verdict::Safe && !remedy.has_price;
+            if index == 0 && (self.leaving.is_none() || is_free) {
+                doc.section(remedy.heading(index), write_code);
+            } else {
+                doc.in_full(|doc| doc.details(remedy.heading(index), false, write_code));
             }
         }
     }
@@ -64,7 +89,7 @@ impl DesignReport {
         self.relies_on.iter().map(|clause| tr!("{result}.", result = clause.capitalized()))
     }
 
-    pub(super) fn draw_run_after_fix(&self, doc: &mut Document) {
+    fn draw_run_after_fix(&self, doc: &mut Document) {
         if let Some(example) = &self.diagnosis.example
             && let (_, Some(after)) = example.scenes()
         {
@@ -112,10 +137,11 @@ impl DesignReport {
 }
 
 impl DesignFix {
-    pub(super) fn heading(&self) -> Text {
+    pub(super) fn heading(&self, index: usize) -> Text {
+        let summary = tr!("Remedy {number}", number = index as u64 + 1);
         match self.code.stores.is_empty() {
-            true => self.summary.clone(),
-            false => tr!("{summary} ({stores})", summary = self.summary, stores = self.code.stores),
+            true => summary,
+            false => tr!("{summary} ({stores})", summary, stores = self.code.stores),
         }
     }
 }

@@ -8,15 +8,13 @@ use super::sharing::{key_hint, split};
 use super::unjudged;
 use super::wording::data_name;
 use crate::crowd::Crowd;
-use crate::review::{Doubt, Step};
+use crate::review::Doubt;
 use crate::test_case::never_plentiful;
 use crate::{Review, Verdict};
 
 pub(super) fn hints(review: &Review, stated: &StatedKeys) -> Vec<Text> {
     let (current, fixed, mut hints) = (review.current(), review.advised(), Vec::new());
-    for step in &review.steps {
-        hints.extend(split(&review.assessments[step.base].design.scenario, &step.risk.worst().trial));
-    }
+    hints.extend(review.advice.iter().flat_map(|it| split(&current.design.scenario, &it.risk.worst().trial)));
     match (review.verdict(fixed), review.doubt(fixed)) {
         (Verdict::Safe, _) => hints.extend(provisos(fixed).into_iter().map(|proviso| proviso.hint)),
         (Verdict::NotJudged, Some(Doubt::OutdatedRead)) => {
@@ -49,10 +47,6 @@ pub(super) fn hints(review: &Review, stated: &StatedKeys) -> Vec<Text> {
     hints.extend(
         key_hint(&current.design).filter(|_| !stated.contains("lock", "key") && !stated.contains("lock", "keys")),
     );
-    let fixes = review.steps.iter().filter_map(Step::result);
-    hints.extend(fixes.flat_map(|(_, fix)| fix.design.assumptions()).next().map(|kind| {
-        tr!("Add `\"{name}\"` to `ruled_out` at the top of the file to see the next remedy.", name = kind.name())
-    }));
     hints.dedup();
     hints
 }

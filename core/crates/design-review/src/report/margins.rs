@@ -31,23 +31,21 @@ pub(super) fn pause_margin(assessment: &Assessment) -> Option<Text> {
     safe_pause(assessment).map(|margin| tr!("The lease survives pauses of {margin}.", margin))
 }
 
-/// Returns how long a job may take before its lease ends, unless that is renewed.
-fn longest_job(design: &Design) -> Option<Span> {
-    let margins = LeaseUse::measure(design).ok()?.margins?;
-    (margins.renewal == RenewalMargin::Absent).then_some(margins.lease)
+/// Says how long a scheduled job may take before its lease ends, unless that is renewed.
+pub(super) fn job_margin(design: &Design) -> Option<Text> {
+    let margins = design.is_scheduled_job().then(|| LeaseUse::measure(design).ok())??.margins?;
+    let limit = (margins.renewal == RenewalMargin::Absent).then_some(margins.lease)?;
+    Some(match design.longest_work() {
+        work if work >= limit => tr!("The job takes {work}, but its lock lasts only {limit}.", work, limit),
+        _ => tr!("The job must take less than {limit}.", limit),
+    })
 }
 
 /// Says how late a node may start a scheduled job, and how long that may take, if either has a limit.
 pub(super) fn schedule_margins(design: &Design) -> Option<Text> {
-    if !design.is_scheduled_job() {
-        return None;
-    }
-    let lateness = allowed_lateness(design).map(|margin| tr!("A node must start less than {margin} late.", margin));
-    let length = longest_job(design).map(|limit| match design.longest_work() {
-        work if work >= limit => tr!("The job takes {work}, but its lock lasts only {limit}.", work, limit),
-        _ => tr!("The job must take less than {limit}.", limit),
-    });
-    Some(paragraph(lateness.into_iter().chain(length))).filter(|text| *text != Text::default())
+    let lateness = design.is_scheduled_job().then(|| allowed_lateness(design))?;
+    let lateness = lateness.map(|margin| tr!("A node must start less than {margin} late.", margin));
+    Some(paragraph(lateness.into_iter().chain(job_margin(design)))).filter(|text| *text != Text::default())
 }
 
 /// Gives the margins of the current lease, and adds the fixed design's margin if it differs.

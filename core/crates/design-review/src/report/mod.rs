@@ -1,4 +1,4 @@
-//! The report of a design review: its data, its wording and the code of its fix.
+//! The report of a design review: its data, its wording and the code of its remedies.
 
 mod assumptions;
 mod coverage;
@@ -7,13 +7,12 @@ mod document;
 mod example;
 pub use example::Contrast;
 pub(crate) use example::run as checked_run;
-mod fix;
-pub use fix::{DesignFix, StepKind};
 mod headline;
 pub(crate) use headline::doubt;
 mod hints;
 mod interim;
 pub(crate) use interim::interim;
+mod leaving;
 mod listing;
 pub use listing::{DesignCode, Program};
 mod margins;
@@ -25,6 +24,8 @@ mod protection;
 mod proviso;
 pub(crate) use proviso::{Proviso, last_item, provisos};
 mod remaining;
+mod remedies;
+pub use remedies::{DesignFix, StepKind};
 mod risk;
 pub(crate) use risk::{fault_names, harm_phrase, stated_faults};
 mod sharing;

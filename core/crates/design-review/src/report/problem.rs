@@ -32,7 +32,7 @@ pub struct Diagnosis {
     pub reasons: Vec<Text>,
     /// Which other locks would fail in the same way.
     pub other_locks: Option<Text>,
-    /// A harmful run, and the same run with the fix.
+    /// A harmful run, and the same run with the first remedy.
     #[serde(skip)]
     pub example: Option<Box<Contrast>>,
 }
@@ -40,7 +40,7 @@ pub struct Diagnosis {
 impl Diagnosis {
     pub(crate) fn new(review: &Review) -> Diagnosis {
         let current = review.current();
-        let risk = review.steps.first().map(|step| step.risk.clone()).or_else(|| review.main_risk(current));
+        let risk = review.advice.as_ref().map(|advice| advice.risk.clone()).or_else(|| review.main_risk(current));
         let verdict = review.verdict(current);
         let example = risk.as_ref().and_then(|risk| Contrast::new(risk.worst(), current, review.first_advised()));
         let mut reasons = match risk.as_ref().zip(example.as_ref()) {

@@ -53,7 +53,7 @@ fn denial(premise: Premise, design: &Design) -> Proviso {
                 clause: tr!("the idempotency key is made from the id of `{name}`", name),
                 hint: tr!(
                     "If it is, say so with `operation = \"{operation}\"`. If not, add a [[client]] with another `operation`.",
-                    operation = format!("{{{name}}}")
+                    operation = format!("action:{{{name}}}")
                 ),
             }
         }

@@ -2,68 +2,23 @@
 
 use locklab_checker::Harm;
 use locklab_compare::CellVerdict;
-use locklab_edits::fix::{Caveat, Problem, Symptom, TrialRun, find_for_run};
+use locklab_edits::fix::{Problem, Symptom, TrialRun, find_for_run};
 use locklab_edits::role::roles;
-use locklab_edits::wording::{instructions, missed_run};
+use locklab_edits::wording::instructions;
 use locklab_edits::{Design, Edit, LockRepair, MisplacedStep};
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::ResourceStore;
 
-use super::headline::{doubt, safety};
-use super::proviso::conditions;
-use super::risk::{fault_names, lock_failure_phrase};
+use super::risk::{all_risks, fault_names, lock_failure_phrase};
 use super::wording::{database_name, list, paragraph, title};
-use crate::failure::Failure;
-use crate::review::{State, Step};
-use crate::{Assessment, Condition, Review, Verdict};
-
-/// The most risks that follow a step. `-v` has the others.
-const MAX_RISKS: usize = 2;
-
-/// Gives the verdict on the design of a step, and names its worst risks.
-pub(super) fn outcome(review: &Review, step: &Step) -> Text {
-    let Some((id, fix)) = step.result() else { return Text::default() };
-    let edited = &review.assessments[id];
-    let mut risks = edited.risks();
-    // That the lock can break says nothing beside a harm to the data or the work.
-    let has_harm = risks.iter().any(|risk| !risk.worst().harm.is_of_lock_alone());
-    risks.retain(|risk| !has_harm || !risk.worst().harm.is_of_lock_alone());
-    let has_only_price =
-        fix.caveats.contains(&Caveat::LostRun) && risks.iter().all(|risk| risk.worst().harm.is_unfinished_work());
-    let next = review.steps.iter().find(|next| next.base == id);
-    // A step for one fault leaves the same harm under others.
-    let Failure { condition, harm, .. } = *step.risk.worst();
-    let same_harm = risks.iter().find(|risk| risk.worst().harm.is_like(harm));
-    let is_covered =
-        !step.is_needed() && !fix.is_mitigation && same_harm.is_some_and(|it| !it.conditions().contains(&condition));
-    let covered = is_covered.then(|| tr!("That covers {fault}.", fault = fault_names(&[condition], &edited.design)));
-    let risks = list(risks.iter().take(MAX_RISKS).map(|risk| risk.clause(&edited.design)));
-    let safety = safety(review, edited);
-    let result = match (review.verdict(edited), conditions(edited)) {
-        (Verdict::Safe, None) => tr!("It is then safe: {safety}.", safety),
-        (Verdict::Safe, Some(conditions)) => tr!("It is then safe if {conditions}: {safety}.", conditions, safety),
-        (Verdict::AtRisk, _) if has_only_price => return tr!("No other risk remains."),
-        (Verdict::AtRisk, _) if step.is_needed() => tr!("It then works, but {risks}.", risks),
-        (Verdict::AtRisk, _) => tr!("What remains: {risks}.", risks),
-        (Verdict::Broken, _) => tr!("It is still broken: {risks}.", risks),
-        (Verdict::NotJudged, _) => {
-            tr!("One thing is then not judged: {clause}.", clause = doubt(review, edited).unwrap_or_default())
-        }
-        (Verdict::Undecided, _) => tr!("The review was stopped before it had tested this under other faults."),
-    };
-    let unsolved = next.filter(|next| matches!(next.state, State::NoRemedy));
-    let no_further = unsolved.map(|next| {
-        missed_run(next.problem, &edited.design).unwrap_or_else(|| tr!("No tested remedy for that keeps this change."))
-    });
-    paragraph(covered.into_iter().chain([result]).chain(no_further))
-}
+use crate::{Assessment, Condition, Review};
 
 /// Returns all that can still happen to the advised design, each in a sentence or two.
 pub(super) fn lines(review: &Review) -> Vec<Text> {
     let advised = review.advised();
     let design = &advised.design.adopted();
-    let risks = advised.risks().into_iter().map(|risk| tr!("{result}.", result = risk.clause(design).capitalized()));
+    let risks = all_risks(advised).into_iter().map(|clause| tr!("{result}.", result = clause.capitalized()));
     risks
         .chain(lock_failures(advised))
         .chain(degradation(design))
@@ -90,7 +45,7 @@ fn degradation(design: &Design) -> Option<Text> {
     let problem @ Problem { symptom: Symptom::Degradation(degradation), .. } = Problem::of_run(&run)? else {
         return None;
     };
-    let fix = find_for_run(design, &run, problem, None).fix?;
+    let fix = find_for_run(design, &run, problem).tested?.fix;
     Some(paragraph([
         tr!("In your scenario, {result}.", result = degradation.describe(&run.history, &run.report)?),
         tr!("{result}.", result = instructions(design, &fix.design).capitalized()),

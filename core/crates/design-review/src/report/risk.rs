@@ -4,55 +4,106 @@ use locklab_checker::{Harm, Property, Target};
 use locklab_compare::FailureMode;
 use locklab_edits::Design;
 use locklab_edits::wording::join_with_and;
+use locklab_history::time::Span;
 use locklab_history::{MessageFault, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{FaultKind, ResourceSettings, Scenario};
 
-use super::wording::{data_name, join_with_or, lock_server};
-use crate::Condition;
+use super::margins::tolerated_pause;
+use super::wording::{data_name, join_with_or, list, lock_server};
 use crate::condition::Family;
 use crate::failure::{Failure, Risk};
 use crate::schedule::allowed_lateness;
+use crate::{Assessment, Condition};
 
 /// The most faults that a sentence lists. The table of all results has the others.
 const MAX_NAMED_FAULTS: usize = 4;
 
-impl Risk {
-    /// States the risk as a clause.
-    pub(super) fn clause(&self, design: &Design) -> Text {
-        let (worst, conditions) = (self.worst(), self.conditions());
-        let harm = harm_phrase(worst, design);
-        let clause = match conditions.contains(&Condition::NoFault) {
-            true => tr!("it can {harm}, even without a fault", harm),
-            false => tr!("{cause} can {harm}", cause = fault_names(&conditions, design), harm),
-        };
-        let has_added_client = design.scenario.clients.len() == 1 && worst.trial.scenario.clients.len() > 1;
-        if has_added_client && worst.condition == Condition::NoFault {
-            return tr!("{clause}, if there is a second client", clause);
+/// The most risks that follow a remedy. They share the named faults, so that they fit in two lines.
+const MAX_RISKS: usize = 2;
+
+/// States each risk of a design as a clause, with all of its faults.
+pub(super) fn all_risks(assessment: &Assessment) -> Vec<Text> {
+    distinct_risks(assessment).iter().map(|risk| risk.clause(assessment, usize::MAX)).collect()
+}
+
+/// States the worst risks of a design. Of a broken one, those are the ones that break it.
+pub(super) fn worst_risks(assessment: &Assessment) -> Text {
+    let mut risks = distinct_risks(assessment);
+    let is_broken = risks.first().is_some_and(|risk| risk.worst().is_expected());
+    // That the lock can break says nothing beside a harm to the data or the work.
+    let has_harm = risks.iter().any(|risk| !risk.worst().harm.is_of_lock_alone());
+    risks.retain(|risk| risk.worst().is_expected() == is_broken);
+    let first = risks.remove(0);
+    risks.retain(|risk| !has_harm || !risk.worst().harm.is_of_lock_alone());
+    let shown = Vec::from_iter([&first].into_iter().chain(&risks).take(MAX_RISKS));
+    let others = (risks.len() >= MAX_RISKS).then(|| tr!("other risks remain too"));
+    list(shown.iter().map(|risk| risk.clause(assessment, MAX_NAMED_FAULTS / shown.len())).chain(others))
+}
+
+/// Merges the risks that read the same, such as a repeat of a job's call and of its record.
+fn distinct_risks(assessment: &Assessment) -> Vec<Risk> {
+    let (phrase, mut risks) = (|risk: &Risk| harm_phrase(risk.worst(), &assessment.design), Vec::<Risk>::new());
+    for risk in assessment.risks() {
+        match risks.iter_mut().find(|known| phrase(known) == phrase(&risk)) {
+            Some(known) => known.0.extend(risk.0),
+            None => risks.push(risk),
         }
-        clause
+    }
+    risks
+}
+
+impl Risk {
+    fn clause(&self, assessment: &Assessment, max_faults: usize) -> Text {
+        let (design, worst) = (&assessment.design, self.worst());
+        let harm = harm_phrase(worst, design);
+        if worst.condition == Condition::NoFault {
+            let clause = tr!("it can {harm}, even without a fault", harm);
+            let has_added_client = design.scenario.clients.len() == 1 && worst.trial.scenario.clients.len() > 1;
+            return if has_added_client { tr!("{clause}, if there is a second client", clause) } else { clause };
+        }
+        let has_damaging_pause = |it: &Failure| it.condition == Condition::Mode(FailureMode::Pause) && it.harm.is_damage();
+        let pause = self.0.iter().any(has_damaging_pause).then(|| tolerated_pause(assessment)).flatten();
+        let cause = match worst.is_expected() {
+            true => stated_faults(&design.scenario, design),
+            false => shortened(names_with_margins(&self.conditions(), design, pause), max_faults),
+        };
+        tr!("{cause} can {harm}", cause, harm)
     }
 }
 
 /// Names the faults of some conditions, as in "a long pause, a failover or a network fault".
 pub(crate) fn fault_names(conditions: &[Condition], design: &Design) -> Text {
-    let mut names = mode_names(conditions, design);
-    if names.len() > MAX_NAMED_FAULTS {
-        names.splice(MAX_NAMED_FAULTS - 1.., [tr!("another fault")]);
+    let names = mode_names(conditions, design);
+    if names.is_empty() { stated_faults(&design.scenario, design) } else { shortened(names, MAX_NAMED_FAULTS) }
+}
+
+fn shortened(mut names: Vec<Text>, limit: usize) -> Text {
+    if names.len() > limit {
+        names.splice(limit - 1.., [tr!("another fault")]);
     }
-    if names.is_empty() { stated_faults(&design.scenario, design) } else { join_with_or(names) }
+    join_with_or(names)
 }
 
 /// Names the failure modes among some conditions, with one name for those that are alike.
 pub(super) fn mode_names(conditions: &[Condition], design: &Design) -> Vec<Text> {
+    names_with_margins(conditions, design, None)
+}
+
+/// `pause` is the longest one that is harmless.
+fn names_with_margins(conditions: &[Condition], design: &Design, pause: Option<Span>) -> Vec<Text> {
     let late_start = conditions.contains(&Condition::LateStart).then(|| match allowed_lateness(design) {
         Some(margin) => tr!("a node that starts more than {margin} late", margin),
         None => tr!("a node that starts late"),
     });
     let in_order = Condition::all(design).into_iter().filter(|condition| conditions.contains(condition));
     let modes = Vec::from_iter(in_order.filter_map(Condition::mode));
-    let families = modes.chunk_by(|left, right| Family::of(*left) == Family::of(*right));
-    late_start.into_iter().chain(families.map(|modes| fault_name(modes, design))).collect()
+    let names =
+        modes.chunk_by(|left, right| Family::of(*left) == Family::of(*right)).map(|modes| match (modes, pause) {
+            ([FailureMode::Pause], Some(margin)) => tr!("a pause of over {margin}", margin),
+            _ => fault_name(modes, design),
+        });
+    late_start.into_iter().chain(names).collect()
 }
 
 /// Names the faults of a scenario, as in "a pause of 15 s and a failover".

@@ -4,6 +4,7 @@ use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 use locklab_view::document::Document;
 
+use super::wording::paragraph;
 use super::{DesignFix, DesignReport};
 use crate::TestBed;
 
@@ -19,13 +20,21 @@ pub struct DesignSlide {
 }
 
 impl DesignReport {
-    /// Returns at most five slides: the design with its verdict, each step of the advice, the same test after
-    /// the fix, and what remains. The page presents the failing run after the first.
+    /// Returns the slides: the design with its verdict, the choice to leave it, each remedy, the same test with the
+    /// first of them, and what remains. The page presents the failing run after the first.
     pub fn slides(&self) -> Vec<DesignSlide> {
         let mut slides = vec![self.design_slide()];
-        slides.extend(self.steps.iter().map(step_slide));
-        slides.extend(self.result_slide());
-        slides.push(DesignSlide::new(tr!("What remains, and what this assumes"), |doc| {
+        let without_change = self.leaving.iter().chain(self.unlisted.iter().filter(|_| self.remedies.is_empty()));
+        if without_change.clone().next().is_some() {
+            let write = |doc: &mut Document| without_change.for_each(|text| doc.paragraph(text));
+            slides.push(DesignSlide::new(tr!("Without a change"), write));
+        }
+        for (index, remedy) in self.remedies.iter().enumerate() {
+            slides.push(remedy_slide(remedy, index));
+            slides.extend((index == 0).then(|| self.result_slide()).flatten());
+        }
+        let heading = tr!("{remains}, and what this assumes", remains = self.remaining_heading());
+        slides.push(DesignSlide::new(heading, |doc| {
             doc.bullets(self.remaining.iter().chain(&self.scope).cloned().chain(self.assumptions()))
         }));
         slides
@@ -59,12 +68,12 @@ impl DesignSlide {
     }
 }
 
-fn step_slide(step: &DesignFix) -> DesignSlide {
-    let slide = DesignSlide::new(tr!("What to change"), |doc| {
-        doc.heading(step.heading());
-        doc.paragraph(step.explanation());
+fn remedy_slide(remedy: &DesignFix, index: usize) -> DesignSlide {
+    let slide = DesignSlide::new(remedy.heading(index), |doc| {
+        doc.heading(&remedy.summary);
+        doc.paragraph(paragraph([&remedy.outcome].into_iter().chain(&remedy.notes).cloned()));
     });
-    DesignSlide { code: (!step.edits.is_empty()).then(|| Document::build(|doc| step.code.write(doc))), ..slide }
+    DesignSlide { code: Some(Document::build(|doc| remedy.code.write(doc))), ..slide }
 }
 
 /// Says how long the lease and the work are, and how often a job runs.

@@ -16,8 +16,8 @@ use serde::Serialize;
 
 use super::slides;
 use super::{
-    DesignCode, DesignFix, Diagnosis, assumptions, coverage, description, fix, hints, margins, outages, remaining,
-    unjudged, wording,
+    DesignCode, DesignFix, Diagnosis, assumptions, coverage, description, hints, leaving, margins, outages, remaining,
+    remedies, unjudged, wording,
 };
 use crate::assessments::DesignId;
 use crate::schedule::allowed_lateness;
@@ -34,9 +34,18 @@ pub struct DesignReport {
     pub diagnosis: Diagnosis,
     /// That the design already has the usual remedy for its risk, with its margins.
     pub usual_remedy: Option<Text>,
-    /// The steps of the advice, in the order of the report.
+    /// That the design can be left as it is, with every risk and its margin.
+    pub leaving: Option<Text>,
+    /// The remedies for the worst failure, in the order of the report.
+    pub remedies: Vec<DesignFix>,
+    /// Why there are none, and which ones the file rules out.
+    pub unlisted: Option<Text>,
+    /// The remedy that `--fix` [writes](DesignFix::is_written), if it writes one.
     pub steps: Vec<DesignFix>,
-    /// The verdict on the *advised* design, which has the steps that are [written](DesignFix::is_written).
+    /// Why that is not the first.
+    #[serde(skip)]
+    pub reason_against_first: Option<Text>,
+    /// The verdict on the *advised* design, which is what `--fix` writes.
     pub advised_verdict: Verdict,
     /// What can still happen to the advised design.
     pub remaining: Vec<Text>,
@@ -58,7 +67,7 @@ pub struct DesignReport {
     pub outages: Vec<Text>,
     /// The finer limits of the tests, beyond those in [`DesignReport::scope`].
     pub not_modelled: Vec<Text>,
-    /// The current design, and then those of the advice.
+    /// The current design, and then those of the remedies.
     #[serde(rename = "systems")]
     pub designs: Vec<DesignResults>,
     /// The work that the review did.
@@ -153,11 +162,16 @@ impl DesignReport {
         let coverage =
             [coverage::coverage(review, fixed), coverage::unsearched_faults(fixed), unjudged::describe(fixed)];
         let has_all_runs = review.conditions.iter().all(|condition| current.has_run(*condition, Depth::Verdict));
+        let remedies = DesignFix::all(review, source);
+        let written = remedies.iter().find(|remedy| remedy.is_written());
         Ok(DesignReport {
             scenario: scenario.name.to_string(),
             diagnosis: Diagnosis::new(review),
-            usual_remedy: fix::usual_remedy(review),
-            steps: DesignFix::all(review),
+            usual_remedy: leaving::usual_remedy(review),
+            leaving: leaving::leaving(review),
+            unlisted: remedies::unlisted(review),
+            steps: Vec::from_iter(written.cloned()),
+            reason_against_first: remedies::reason_against_first(review),
             advised_verdict: review.verdict(fixed),
             remaining: remaining::lines(review),
             scope: [
@@ -181,11 +195,8 @@ impl DesignReport {
             stopped,
             numbers: slides::deciding_numbers(test_bed),
             current_code: DesignCode::new(&current.design, &current.design).unwrap_or_default().into(),
-            fixed_scenario: if fixed.design.edits.is_empty() {
-                source.to_owned()
-            } else {
-                fixed.design.scenario.rewrite(source)
-            },
+            fixed_scenario: written.map_or(source, |remedy| &remedy.scenario).to_owned(),
+            remedies,
         })
     }
 
@@ -194,9 +205,9 @@ impl DesignReport {
         &self.designs[0]
     }
 
-    /// Returns whether the advice has a step that `--fix` writes.
+    /// Returns whether `--fix` writes a remedy.
     pub fn has_fix(&self) -> bool {
-        self.steps.iter().any(DesignFix::is_written)
+        !self.steps.is_empty()
     }
 
     /// Returns whether the design in the file is safe.
@@ -209,12 +220,8 @@ impl DesignResults {
     fn new(id: DesignId, review: &Review) -> DesignResults {
         let assessment = &review.assessments[id];
         let design = &assessment.design;
-        let steps = review.steps.iter().filter_map(|step| step.result());
-        let count = review.reported().iter().position(|reported| *reported == id).unwrap_or(0);
-        let all_edits = Vec::from_iter(steps.take(count).flat_map(|(_, fix)| &fix.design.edits));
-        let changes_lock = all_edits.iter().any(|edit| matches!(edit, Edit::Lock(_)));
-        let lock = design_name(if changes_lock { design } else { &review.current().design });
-        let edits = all_edits.iter().filter(|edit| !matches!(edit, Edit::Lock(_)));
+        let lock = design_name(if design.changes_lock() { design } else { &review.current().design });
+        let edits = design.edits.iter().filter(|edit| !matches!(edit, Edit::Lock(_)));
         let name = edits.fold(lock, |name, edit| tr!("{name} + {edit}", name, edit = edit.id()));
         let lease = assessment.runnable().and_then(|test_bed| test_bed.margins);
         let late_start = design.is_scheduled_job().then(|| allowed_lateness(design)).flatten();
@@ -225,7 +232,7 @@ impl DesignResults {
             },
             lock: design.lock.name.to_string(),
             guard: design.protection_name(),
-            edits: all_edits.into_iter().map(Edit::id).collect(),
+            edits: design.edit_ids(),
             verdict: review.verdict(assessment),
             is_flawed: assessment.is_flawed(),
             margins: (lease.is_some() || late_start.is_some()).then_some(DesignMargins { lease, late_start }),

@@ -1,16 +1,18 @@
 //! Drives a design review: which work comes next, and what the results add up to.
 //!
 //! Start reading at `stages`. It asks for `due_tests`, and stops while any are `pending`. Their results come back
-//! through `recording`. They lead to the `verdict`, and to each `step` of the advice.
+//! through `recording`. They lead to the `verdict`, and to the `remedies`.
 
+mod attempt;
+pub(crate) use attempt::{Attempt, Lookup};
 mod due_tests;
 mod pending;
 mod progress;
 pub(crate) use progress::{ProgressMeter, TOTAL_WORK};
 mod recording;
+mod remedies;
+pub(crate) use remedies::{Advice, Remedy};
 mod stages;
-mod step;
-pub(crate) use step::{State, Step};
 mod verdict;
 pub(crate) use verdict::Doubt;
 pub use verdict::Verdict;
@@ -51,9 +53,7 @@ pub enum Stage {
     /// It tests the user's design, until its verdict is certain.
     Diagnosis,
     /// It tests the remedies for the worst failure.
-    FirstStep,
-    /// It does the same for the worst failure that remains.
-    SecondStep,
+    Remedies,
     /// It makes the tests that only the report needs.
     Comparison,
     /// Nothing is left to do.
@@ -71,8 +71,8 @@ pub struct Review {
     pub effort: Effort,
     pub(crate) scope: Scope,
     pub(crate) assessments: Assessments,
-    /// The steps of the advice, of which there are at most two.
-    pub(crate) steps: Vec<Step>,
+    /// The worst failure with its remedies, once the current design is known to fail.
+    pub(crate) advice: Option<Advice>,
     /// The designs with other locks, which show whether a move to them would help.
     pub(crate) alternatives: Vec<DesignId>,
 }
@@ -90,7 +90,7 @@ impl Review {
             effort: Effort::default(),
             scope,
             assessments: Assessments::new(assessment),
-            steps: Vec::new(),
+            advice: None,
             alternatives: Vec::new(),
         }
     }
@@ -139,14 +139,14 @@ impl Review {
         &self.assessments[DesignId::Current]
     }
 
-    /// Returns the design with the first step of the advice or, as long as there is none, the current one.
+    /// Returns the design with the first remedy or, as long as there is none, the current one.
     pub fn first_advised(&self) -> &Assessment {
-        self.steps.first().and_then(Step::result).map_or(self.current(), |(id, _)| &self.assessments[id])
+        self.remedies().first().map_or(self.current(), |remedy| &self.assessments[remedy.design])
     }
 
-    /// Returns the design with all steps of the advice that need no decision of the reader. `--fix` writes it.
+    /// Returns the design that `--fix` writes, which may be the current one.
     pub fn advised(&self) -> &Assessment {
-        &self.assessments[self.steps.iter().rev().find_map(Step::written).unwrap_or(DesignId::Current)]
+        self.written_remedy().map_or(self.current(), |index| &self.assessments[self.remedies()[index].design])
     }
 
     /// Returns whether the user has selected some of the failure modes.
@@ -154,8 +154,8 @@ impl Review {
         self.conditions != Condition::all(&self.current().design)
     }
 
-    /// Returns the designs to report: the user's, and then that of each step.
+    /// Returns the designs to report: the user's, and then that of each remedy.
     pub(crate) fn reported(&self) -> Vec<DesignId> {
-        [DesignId::Current].into_iter().chain(self.steps.iter().filter_map(|step| Some(step.result()?.0))).collect()
+        [DesignId::Current].into_iter().chain(self.remedies().iter().map(|remedy| remedy.design)).collect()
     }
 }

@@ -21,8 +21,7 @@ impl ProgressMeter {
     pub fn start_batch(&mut self, review: &Review, tasks: usize) -> u64 {
         let percent_at_end = match review.stage {
             Stage::Diagnosis => 35,
-            Stage::FirstStep => 65,
-            Stage::SecondStep => 95,
+            Stage::Remedies => 95,
             Stage::Comparison | Stage::Done => 99,
         };
         self.tasks += tasks;

@@ -21,7 +21,8 @@ impl Review {
                 kept.for_each(|trial| finding.add_harmful(trial));
             }
             Outcome::WithstandsFailureOfLock(answer) => assessment.withstands_failure_of_lock = Some(answer),
-            Outcome::Lookup(step, advice) => self.record_lookup(step, *advice),
+            Outcome::Lookup(lookup) => self.record_lookup(lookup),
+            Outcome::Join(joined) => self.record_join(joined.map(|it| *it)),
             Outcome::ModelCheck(attack, checked) => {
                 let limit = self.scope.budget.states_per_fault;
                 // A fault multiplies the states by ten or more. The advice is not worth minutes of a hopeless search.

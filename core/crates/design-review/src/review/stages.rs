@@ -5,7 +5,7 @@ use std::ops::ControlFlow::Continue;
 use locklab_edits::{Design, Edit};
 
 use super::pending::Resumable;
-use super::{Review, Stage, Step};
+use super::{Advice, Review, Stage};
 use crate::Condition;
 use crate::assessments::DesignId;
 use crate::failure::Failure;
@@ -19,9 +19,8 @@ impl Review {
     pub(super) fn advance(&mut self) -> Resumable {
         loop {
             self.stage = match self.stage {
-                Stage::Diagnosis => self.diagnose().map_continue(|()| Stage::FirstStep)?,
-                Stage::FirstStep => self.take_first_step().map_continue(|()| Stage::SecondStep)?,
-                Stage::SecondStep => self.finish_step(1).map_continue(|()| Stage::Comparison)?,
+                Stage::Diagnosis => self.diagnose().map_continue(|()| Stage::Remedies)?,
+                Stage::Remedies => self.list_remedies().map_continue(|()| Stage::Comparison)?,
                 Stage::Comparison => self.compare().map_continue(|()| Stage::Done)?,
                 Stage::Done => return Continue(()),
             };
@@ -48,17 +47,7 @@ impl Review {
 
     fn diagnose(&mut self) -> Resumable {
         self.judge(DesignId::Current)?;
-        self.add_step(DesignId::Current);
-        Continue(())
-    }
-
-    /// A mitigation leaves the same failure, whose remedies have all been tried.
-    fn take_first_step(&mut self) -> Resumable {
-        self.finish_step(0)?;
-        let cure = self.steps.first().filter(|step| step.result().is_some_and(|(_, fix)| !fix.is_mitigation));
-        if let Some(design) = cure.and_then(Step::written) {
-            self.add_step(design);
-        }
+        self.begin_advice();
         Continue(())
     }
 
@@ -67,7 +56,7 @@ impl Review {
             self.alternatives = self.other_designs().into_iter().map(|design| self.assessments.add(design)).collect();
         }
         // One harmful run settles that another lock would not help.
-        if let Some(Step { risk, .. }) = self.steps.first() {
+        if let Some(Advice { risk, .. }) = &self.advice {
             for &id in &self.alternatives {
                 let other = &self.assessments[id];
                 if other.design.takes_lock() && !other.has_harm_like(risk.worst().harm) {
@@ -96,7 +85,7 @@ impl Review {
     /// Returns the design with other locks, if it has lost a Redis lease.
     fn other_designs(&self) -> Vec<Design> {
         let current = &self.current().design;
-        let mut failures = self.steps.iter().take(1).flat_map(|step| &step.risk.0);
+        let mut failures = self.advice.iter().flat_map(|advice| &advice.risk.0);
         let loses_lease = current.takes_lock()
             && current.topology().is_redis()
             && !self.current().is_flawed()

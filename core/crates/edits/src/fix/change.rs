@@ -2,14 +2,13 @@
 
 use locklab_application::Reaction;
 use locklab_compare::Protection;
-use locklab_explain::CauseKind;
 use locklab_history::time::Span;
 use locklab_history::{ClientEvent, EventKind, Guard, History, LockEvent, LockFailure, UpdateRule};
 use locklab_i18n::{Message, Text, msg, tr};
 use locklab_locks::ServerRequirement;
 use locklab_scenario::{ClientSettings, ResourceStore};
 
-use crate::{Design, Edit, LeaseUse, LockRepair, MisplacedStep, contention, lease};
+use crate::{Design, Edit, LockRepair, MisplacedStep, contention, lease};
 
 /// The options of a client or a lock that can themselves be the flaw. The lock's own parameters can too.
 const RISKY_SETTINGS: [&str; 3] = ["on_resource_timeout", "shares_token", "token"];
@@ -50,6 +49,8 @@ pub enum Caveat {
     Lease,
     /// A node can be later than the minimum hold.
     LaterNode,
+    /// No second row may ever exist.
+    OneRow,
 }
 
 impl Caveat {
@@ -58,19 +59,34 @@ impl Caveat {
         matches!(self, Caveat::CallKey | Caveat::LostRun | Caveat::DeclinedCall | Caveat::Migration)
     }
 
+    /// Returns what must be true of the reader's system, as the clause after "if".
+    pub fn condition(self) -> Option<Text> {
+        match self {
+            Caveat::CallKey => Some(tr!("the provider accepts such a key")),
+            Caveat::OneRow => Some(tr!("a second row may never exist, as with one account for each address")),
+            Caveat::LostRun
+            | Caveat::DeclinedCall
+            | Caveat::Migration
+            | Caveat::Rejection
+            | Caveat::Lease
+            | Caveat::LaterNode => None,
+        }
+    }
+
     /// States it, unless the tests of the changed design show it better.
     pub fn sentence(self) -> Option<Text> {
         Some(match self {
-            Caveat::CallKey => tr!("The third party must accept such a key, and mail does not."),
-            Caveat::LostRun => {
-                tr!("It then never runs twice, but a fault can lose a run, until somebody deletes its record.")
-            }
+            // From "Idempotent requests" in Stripe's API reference.
+            Caveat::CallKey => tr!(
+                "A provider may replay a failure, such as a declined card, and forget the key, as Stripe may after a day."
+            ),
+            Caveat::LostRun => tr!("A run that is cut off stays claimed, until somebody deletes its record."),
             Caveat::DeclinedCall => {
                 tr!("The call can then be declined when the update already stands, which was not tested.")
             }
             Caveat::Migration => tr!("That takes a migration."),
             Caveat::Rejection => tr!("A request whose write is rejected fails."),
-            Caveat::Lease | Caveat::LaterNode => return None,
+            Caveat::Lease | Caveat::LaterNode | Caveat::OneRow => return None,
         })
     }
 }
@@ -116,7 +132,13 @@ pub const SESSION_LOCK: Change = Change::new(msg!("an advisory lock"), |_| Some(
 
 // Its lease.
 pub const RENEW: Change = Change::new(msg!("renewal"), lease::renewal);
-pub const RENEW_NEW_LEASE: Change = Change::new(msg!("renewal, if its new lease is too short"), renewal_of_new_lease);
+pub const PREPARE_RENEWAL: Change = Change::new(msg!("repair the lock, if renewal needs that"), |design| {
+    lease::renewal(design).is_none().then(|| repair(design))?
+});
+/// Follows every remedy that gives a design its first lease.
+pub const NEW_TTL: Change = Change::new(msg!("a longer TTL"), |design| {
+    (design.has_fixed_lease() && design.minimum_hold().is_none()).then(|| lease::longer_ttl(design))?
+});
 pub const RENEW_SOONER: Change = Change::new(msg!("renewal at a third of the TTL"), |_| Some(Edit::RenewSooner));
 pub const TIMEOUT: Change = Change::new(msg!("a timeout"), |_| Some(Edit::Timeout));
 pub const LIMIT_RENEWALS: Change =
@@ -170,7 +192,7 @@ pub const FENCING: Change = Change::new(msg!("fencing"), |it| guard(it, Protecti
 pub const OWNER: Change =
     Change::new(msg!("an owner check"), |it| guard(it, Protection::Guard(Guard::Owner))).with(Caveat::Rejection);
 pub const UNIQUE_KEY: Change = Change::new(msg!("a unique key"), |it| guard(it, Protection::Guard(Guard::UniqueKey)));
-pub const UNIQUE_INDEX: Change = Change::new(msg!("a unique index"), |_| Some(Edit::UniqueIndex));
+pub const UNIQUE_INDEX: Change = Change::new(msg!("a unique index"), |_| Some(Edit::UniqueIndex)).with(Caveat::OneRow);
 pub const LOCK_PARENT: Change = Change::new(msg!("lock the parent row"), |_| Some(Edit::LockParent));
 pub const TRANSACTION: Change = Change::new(msg!("one transaction"), |_| Some(Edit::Transaction));
 pub const JOIN_STATUS: Change = Change::new(msg!("one transaction, if the status changes last"), |design| {
@@ -209,12 +231,6 @@ fn release_after_error(design: &Design, run: &History) -> Vec<Edit> {
     });
     let is_own_code = design.lock.library.is_none() && design.lock.sends_token();
     Vec::from_iter((has_timed_out && is_own_code && repair(design).is_none()).then_some(Edit::ReleaseAfterError))
-}
-
-fn renewal_of_new_lease(design: &Design) -> Option<Edit> {
-    let adds_lease = |edit: &Edit| matches!(edit, Edit::RepairLock(it) if it.defects.iter().any(|it| it.kind == CauseKind::NoExpiry));
-    let is_needed = design.edits.iter().any(adds_lease) && LeaseUse::measure(design).is_ok_and(|it| it.is_too_short);
-    is_needed.then(|| lease::renewal(design))?
 }
 
 /// If the status then turns out to be taken, only a rollback undoes the updates before it.

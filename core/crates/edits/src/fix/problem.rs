@@ -5,7 +5,7 @@ use locklab_explain::{Blame, Cause};
 use locklab_history::ResourceKind;
 
 use super::{Change, Degradation, Remedy, Row, TABLE, TrialRun};
-use crate::Design;
+use crate::{Design, Edit, LockRepair};
 
 /// What is wrong in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,12 +45,28 @@ impl Problem {
         Problem { cause: blame.map_or(Cause::Unknown, |blame| blame.cause), symptom: Symptom::Harm(harm) }
     }
 
-    /// Returns whether the harm in another run is this problem. One without a known cause may be. A run that is missed
-    /// altogether is not one that is half done.
+    /// Returns what is left of it once the lock is repaired, if it is a defect that makes no difference to its `run`.
+    /// `repeat` makes that run with another design.
+    pub fn behind_defect(
+        self,
+        design: &Design,
+        run: &TrialRun,
+        repeat: impl FnOnce(&Design) -> Option<TrialRun>,
+    ) -> Problem {
+        let (Cause::LockDefect, Symptom::Harm(harm)) = (self.cause, self.symptom) else { return self };
+        let repaired = LockRepair::of(design).and_then(|it| repeat(&design.with([&Edit::RepairLock(it.into())])));
+        let headline = |run: &TrialRun| run.report.headline(&run.history).text();
+        repaired.filter(|it| headline(it) == headline(run)).map_or(self, |it| Problem::of_harm(&it, harm))
+    }
+
+    /// Returns whether the harm in another run is this problem. One without a known cause may be.
     pub fn is(self, blame: Blame) -> bool {
-        let is_same = |harm: Harm| harm == blame.harm || (harm.is_like(blame.harm) && blame.harm != Harm::MissedRun);
-        matches!(self.symptom, Symptom::Harm(harm) if is_same(harm))
-            && [self.cause, Cause::Unknown].contains(&blame.cause)
+        self.has_harm(blame.harm) && [self.cause, Cause::Unknown].contains(&blame.cause)
+    }
+
+    /// Returns whether it is this harm, from any cause. A run that is missed altogether is not one that is half done.
+    pub fn has_harm(self, other: Harm) -> bool {
+        matches!(self.symptom, Symptom::Harm(own) if own == other || (own.is_like(other) && other != Harm::MissedRun))
     }
 
     /// Returns the first row of the table that fits.
@@ -59,17 +75,15 @@ impl Problem {
         TABLE.iter().find(|row| row.cause == self.cause && row.data.fits(design, kind)).expect("every cause has a row")
     }
 
-    /// Returns the first remedy that the design has already, if that is a cure without a price.
+    /// Returns the first remedy that the design has already.
     pub fn usual_remedy_in(self, design: &Design) -> Option<&'static Change> {
-        let (changes, _) = self.remedies(design).into_iter().find(|(changes, _)| Change::is_in(changes, design))?;
-        changes.last()
+        self.remedies(design).into_iter().find(|changes| Change::is_in(changes, design))?.last()
     }
 
-    /// Lists the changes of each remedy in order, and whether it only mitigates.
-    pub fn remedies(self, design: &Design) -> Vec<(&'static [Change], bool)> {
+    /// Lists the changes of each remedy in order.
+    pub fn remedies(self, design: &Design) -> Vec<&'static [Change]> {
         let remedies = self.row(design).remedies.iter().flat_map(|remedy| match *remedy {
-            Remedy::Cure(changes) => vec![(changes, false)],
-            Remedy::Mitigation(changes) => vec![(changes, true)],
+            Remedy::Make(changes) => vec![changes],
             Remedy::AsFor(cause) => Problem { cause, ..self }.remedies(design),
         });
         remedies.collect()

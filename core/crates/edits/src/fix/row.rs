@@ -21,10 +21,8 @@ pub struct Row {
 /// One entry of a [`Row`].
 #[derive(Clone, Copy, Debug)]
 pub enum Remedy {
-    /// Changes that together should remove the harm.
-    Cure(&'static [Change]),
-    /// Changes that only make it rarer or shorter.
-    Mitigation(&'static [Change]),
+    /// Changes that are made together.
+    Make(&'static [Change]),
     /// The remedies for another cause, with the same data.
     AsFor(Cause),
 }
@@ -100,8 +98,7 @@ impl Row {
             titles.reduce(|left, right| tr!("{left} + {right}", left, right)).unwrap_or_default()
         };
         let remedies = self.remedies.iter().map(|remedy| match remedy {
-            Remedy::Cure(changes) => together(changes),
-            Remedy::Mitigation(changes) => tr!("{changes} (*mitigates*)", changes = together(changes)),
+            Remedy::Make(changes) => together(changes),
             Remedy::AsFor(cause) => tr!("as for `{cause}`", cause = name(*cause)),
         });
         let remedies = remedies.reduce(|left, right| tr!("{left}; {right}", left, right));

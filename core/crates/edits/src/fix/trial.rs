@@ -1,79 +1,127 @@
-//! The one rule that says whether a remedy cures.
+//! Finds the fix for one run: the first remedy with which that run and its `variations` pass.
 //!
-//! 1. The harm from the problem's cause is gone from the failure, and from its `variations`.
-//! 2. The design's own run is judged, with all of its faults.
-//! 3. No test has a graver verdict than it had, except for what the remedy [states](Fix::states).
-//!
-//! A mitigation needs only to shorten the harm in the failure itself, and a remedy for a degradation must halve that.
+//! No test may get a graver verdict than it had, except for what the remedy [states](Fix::states). A remedy for a
+//! degradation must halve that.
 
-use locklab_checker::{Completion, Harm, RunVerdict};
-use locklab_history::time::{Span, Time};
-use locklab_scenario::{FaultKind, Scenario};
+use locklab_checker::{Completion, RunVerdict};
+use locklab_history::time::Time;
+use locklab_scenario::{EditKind, FaultKind, Scenario};
 
 use super::fault_moves::follow_removed_commands;
 use super::variations::Variation;
-use super::{Degradation, Fix, Repeat, Request, Symptom, TrialRun};
+use super::{Degradation, Fix, Problem, Symptom, TrialRun};
 use crate::Design;
 
-/// The tests of one failure.
-pub struct Trial<'a, 'r> {
-    request: Request<'a>,
-    repeat: Repeat<'r>,
-    /// The unchanged design's own run.
-    own_run: Option<TrialRun>,
+/// The result of [`find_for_run`].
+#[derive(Debug)]
+pub struct Advice {
+    /// The fix, unless the run has its harm with every remedy.
+    pub tested: Option<TestedFix>,
+    /// What the file rules out of the remedies that were due.
+    pub excluded: Vec<EditKind>,
 }
 
-impl<'a, 'r> Trial<'a, 'r> {
-    pub fn new(request: Request<'a>, repeat: Repeat<'r>) -> Trial<'a, 'r> {
-        Trial { request, repeat, own_run: TrialRun::new(request.design, &request.design.scenario) }
-    }
+/// A fix with which a run no longer has its problem.
+#[derive(Debug)]
+pub struct TestedFix {
+    /// The fix.
+    pub fix: Fix,
+    /// The run with it.
+    pub run: TrialRun,
+    /// Whether the problem is also gone with longer faults and other timing.
+    pub holds: bool,
+}
 
-    /// Tests a fix, after moving any fault whose command it has removed.
-    pub fn passes(&mut self, fix: &mut Fix) -> bool {
-        let Some(before) = &self.own_run else { return false };
-        let Some(after) = follow_removed_commands(&mut fix.design, before) else { return false };
-        if !is_judged(&fix.design, before, &after) || is_graver(fix, &after, || before.report.run_verdict) {
-            return false;
+/// A design's own run, and what is wrong in it.
+#[derive(Clone, Copy)]
+struct Trial<'a> {
+    design: &'a Design,
+    run: &'a TrialRun,
+    problem: Problem,
+}
+
+/// Returns the first remedy with which a design's own `run` and its variations pass. If there is none, it is the first
+/// of those that come closest.
+pub fn find_for_run(design: &Design, run: &TrialRun, problem: Problem) -> Advice {
+    let problem = problem.behind_defect(design, run, |repaired| TrialRun::new(repaired, &repaired.scenario));
+    let trial = Trial { design, run, problem };
+    let rank = |tested: &TestedFix| (tested.holds, tested.remaining().is_none());
+    let mut advice = Advice { tested: None, excluded: Vec::new() };
+    for fix in problem.fixes(design, &run.history) {
+        let ruled_out = fix.ruled_out();
+        let tested = ruled_out.is_empty().then(|| trial.test(fix)).flatten().map(TestedFix::joined);
+        advice.excluded.extend(ruled_out);
+        let helps = |tested: &TestedFix| !tested.run.blames().iter().any(|blame| problem.has_harm(blame.harm));
+        if let Some(tested) = tested.filter(helps).filter(|it| Some(rank(it)) > advice.tested.as_ref().map(rank)) {
+            advice.tested = Some(tested);
         }
-        let helps = match self.request.problem.symptom {
-            Symptom::Degradation(degradation) => is_halved(degradation, before, &after),
-            Symptom::Harm(harm) if fix.is_mitigation => self.shortens(fix, harm),
-            Symptom::Harm(harm) => Variation::of_failure(&fix.design, harm).all(|it| self.is_cured_in(it, fix)),
-        };
-        let own_run = |design: &Design, it: Variation| TrialRun::new(design, &it.of(&design.scenario, design)?);
-        helps
-            && self.is_needed_within(fix.design.scenario.time_limit)
-            && Variation::OF_ANY_DESIGN.into_iter().all(|variation| {
-                let had = || verdict(own_run(self.request.design, variation).as_ref().or(self.own_run.as_ref()));
-                own_run(&fix.design, variation).is_none_or(|run| !is_graver(fix, &run, had))
-            })
+        if advice.tested.as_ref().map(rank) == Some((true, true)) {
+            break;
+        }
+    }
+    advice
+}
+
+impl Fix {
+    /// Moves any fault whose command it has removed, and returns its design's own run. Returns `None` if that would
+    /// test less than the run `before` it did.
+    pub fn own_run(&mut self, before: &TrialRun) -> Option<TrialRun> {
+        follow_removed_commands(&mut self.design, before).filter(|after| is_judged(&self.design, before, after))
+    }
+}
+
+impl TestedFix {
+    /// Returns the harm that the run still has.
+    pub fn remaining(&self) -> Option<Problem> {
+        Problem::of_run(&self.run).filter(|problem| matches!(problem.symptom, Symptom::Harm(_)))
     }
 
-    /// An edit changes the timing, and so which variation shows a harm. Each may therefore be as grave as the failure.
-    fn is_cured_in(&mut self, variation: Variation, fix: &Fix) -> bool {
-        let Request { design, run: shown, problem, .. } = self.request;
-        let Some(run) = self.run(&fix.design, variation) else { return true };
-        let had = || verdict(self.run(design, variation).as_ref()).min(shown.report.run_verdict);
-        !run.blames().into_iter().any(|blame| problem.is(blame)) && !is_graver(fix, &run, had)
+    /// If the run now fails by another cause, adds the first remedy for that.
+    fn joined(self) -> TestedFix {
+        let Some(problem) = self.remaining() else { return self };
+        let trial = Trial { design: &self.fix.design.adopted(), run: &self.run, problem };
+        let mut both = self.fix.joined_with(problem, &self.run.history).into_iter().filter_map(|fix| trial.test(fix));
+        both.find(|tested| tested.holds).map(|tested| TestedFix { holds: self.holds, ..tested }).unwrap_or(self)
+    }
+}
+
+impl Trial<'_> {
+    /// Returns `None` if the problem stays, or something gets worse.
+    fn test(self, mut fix: Fix) -> Option<TestedFix> {
+        let run = fix.own_run(self.run)?;
+        let (helps, variations) = match self.problem.symptom {
+            Symptom::Degradation(degradation) => (is_halved(degradation, self.run, &run), Vec::new()),
+            Symptom::Harm(harm) => (!self.has_problem(&run), Vec::from_iter(Variation::of_failure(&fix.design, harm))),
+        };
+        let shown = self.run.report.run_verdict;
+        if !helps || is_graver(&fix, &run, || shown) || !self.is_needed_within(fix.design.scenario.time_limit) {
+            return None;
+        }
+        let mut holds = true;
+        for variation in variations {
+            let Some(varied) = variation.run(&fix.design) else { continue };
+            // An edit changes the timing, and so which variation shows a harm. Each may be as grave as the failure.
+            if is_graver(&fix, &varied, || verdict(variation.run(self.design).as_ref()).min(shown)) {
+                return None;
+            }
+            holds &= !self.has_problem(&varied);
+        }
+        let is_worse_in = |variation: Variation| {
+            let had = || verdict(variation.run(self.design).as_ref().or(Some(self.run)));
+            variation.run(&fix.design).is_some_and(|varied| is_graver(&fix, &varied, had))
+        };
+        (!Variation::OF_ANY_DESIGN.into_iter().any(is_worse_in)).then_some(TestedFix { fix, run, holds })
+    }
+
+    fn has_problem(self, run: &TrialRun) -> bool {
+        run.blames().into_iter().any(|blame| self.problem.is(blame))
     }
 
     /// A fix that needs a later time limit gets no credit for what the limit alone does.
-    fn is_needed_within(&self, time_limit: Option<Time>) -> bool {
-        let design = self.request.design;
-        time_limit == design.scenario.time_limit
-            || TrialRun::new(design, &Scenario { time_limit, ..design.scenario.clone() })
-                .is_none_or(|run| !run.report.passes() || self.own_run.as_ref().is_some_and(|it| it.report.passes()))
-    }
-
-    fn shortens(&mut self, fix: &Fix, harm: Harm) -> bool {
-        let shown = self.request.run;
-        self.run(&fix.design, Variation::Same).is_some_and(|run| {
-            duration(&run, harm) < duration(shown, harm) && !is_graver(fix, &run, || shown.report.run_verdict)
-        })
-    }
-
-    fn run(&mut self, design: &Design, variation: Variation) -> Option<TrialRun> {
-        (self.repeat)(design, &|scenario| variation.of(scenario, design))
+    fn is_needed_within(self, time_limit: Option<Time>) -> bool {
+        time_limit == self.design.scenario.time_limit
+            || TrialRun::new(self.design, &Scenario { time_limit, ..self.design.scenario.clone() })
+                .is_none_or(|run| !run.report.passes() || self.run.report.passes())
     }
 }
 
@@ -107,12 +155,6 @@ fn is_judged(design: &Design, before: &TrialRun, after: &TrialRun) -> bool {
     missed.iter().all(is_removal)
         && design.dropped_faults().is_empty()
         && (after.report.run_verdict.is_failure() || !has_doubt(after) || has_doubt(before))
-}
-
-/// Returns how long a harm lasts in a run, or `None` if the run does not have it.
-fn duration(run: &TrialRun, harm: Harm) -> Option<Span> {
-    let violations = run.report.violations.iter().filter(|it| Harm::of(it, &run.history.header) == Some(harm));
-    violations.map(|violation| violation.until.since(violation.from)).reduce(|total, more| total + more)
 }
 
 /// Returns whether at most half of `degradation` is left, and nothing worse has taken its place.

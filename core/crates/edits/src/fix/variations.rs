@@ -7,6 +7,7 @@ use locklab_history::MessageFault;
 use locklab_history::time::{Span, Time};
 use locklab_scenario::{Fault, FaultKind, FaultTime, MessageDirection, Milestone, Scenario, Trigger, YEAR};
 
+use super::TrialRun;
 use crate::{Design, effect_steps};
 
 /// A longer fault lasts this many times as long as the file's, plus two leases.
@@ -19,7 +20,6 @@ const MAX_POLLS: u64 = 100;
 /// One way to vary a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Variation {
-    Same,
     WithoutFaults,
     /// There is no fault, and all clients start together.
     Rush,
@@ -47,20 +47,19 @@ impl Variation {
     pub fn of_failure(design: &Design, harm: Harm) -> impl Iterator<Item = Variation> + use<> {
         use Variation::{
             CrashAfterCommit, EarlierRivals, LaterRivals, LongerFaults, LongerFaultsAndLaterRivals, LongerPausesInWork,
-            LostReply, Same,
+            LostReply,
         };
         let effects = design.scenario.clients.iter().map(|client| effect_steps(client).len() as u32).max();
         let crashes = (1..=effects.unwrap_or(0)).map(Variation::CrashAfterEffect);
         let longer = [LongerFaults, LongerFaultsAndLaterRivals, LongerPausesInWork];
         let longer = longer.into_iter().filter(move |_| harm.is_lasting());
-        [Same, EarlierRivals, LaterRivals, CrashAfterCommit, LostReply].into_iter().chain(crashes).chain(longer)
+        [EarlierRivals, LaterRivals, CrashAfterCommit, LostReply].into_iter().chain(crashes).chain(longer)
     }
 
-    /// Varies a run of `design`. Returns `None` if that would be no further test.
-    pub fn of(self, scenario: &Scenario, design: &Design) -> Option<Scenario> {
-        let work = design.longest_work();
+    /// Varies the run of `design`. Returns `None` if that would be no further test.
+    pub fn run(self, design: &Design) -> Option<TrialRun> {
+        let (scenario, work) = (&design.scenario, design.longest_work());
         let varied = match self {
-            Variation::Same => return Some(scenario.clone()),
             Variation::WithoutFaults => Scenario { faults: Vec::new(), ..scenario.clone() },
             Variation::Rush => Scenario { faults: Vec::new(), ..with_rivals(scenario, |_| Span::ZERO) },
             Variation::EarlierRivals => with_rivals(scenario, |lag| Span(lag.0 / 8)),
@@ -76,7 +75,7 @@ impl Variation {
                 with_rivals(&with_longer_faults(scenario, design.ttl())?, |lag| lag + work)
             }
         };
-        (varied != *scenario).then_some(varied)
+        (varied != *scenario).then(|| TrialRun::new(design, &varied))?
     }
 }
 

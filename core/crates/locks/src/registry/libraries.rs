@@ -74,6 +74,7 @@ pub(super) const PRESETS: &[Preset] = &[
     },
     Preset {
         source: definition!("lease-row-app-clock"),
+        added_renewal: Some(RenewalInterval::TtlFraction(1, 2)),
         settings: &[("token", "per-client")],
         retries: Some(0),
         ..Preset::new(metadata!("shedlock-app-clock", "lease-row-app-clock", "app-clock"), "lease-row")

@@ -28,7 +28,8 @@ pub struct Embedding {
     pub id: &'static str,
     /// The width of a timeline, in pixels.
     pub timeline_width: u32,
-    /// The markup at the end of a finding, by its [key](FindingHeading::key). It is not escaped.
+    /// The markup at the end of a finding, by its [key](FindingHeading::key), or at an [anchor](Document::anchor). It is
+    /// not escaped.
     pub controls: BTreeMap<String, String>,
 }
 
@@ -106,7 +107,10 @@ impl Writer<'_> {
                 Block::Picture(scene) => self.run(scene, None),
                 Block::Moment(scene, events) => self.simple_timelines(scene, events),
                 Block::Ladder(ladder) => self.ladder(ladder),
-                Block::Anchor(name) => self.page.text("div", &[("id", name)], ""),
+                Block::Anchor(name) => {
+                    self.page.text("div", &[("id", name)], "");
+                    self.embedding.controls.get(name).iter().for_each(|controls| self.page.raw(controls));
+                }
                 Block::Gap | Block::Only(..) | Block::Shortenable { .. } => unreachable!("`web_blocks` resolves these"),
             }
         }

@@ -8,8 +8,8 @@
 //!   unlock
 //! ```
 //!
-//! Each `side` of the `diff` is the plan of a run. Its lines depend on that design alone, so a second diff starts from
-//! what the first has left. `program` walks a client's steps, and gets their lines from `locking` and `requests`.
+//! Each `side` of the `diff` is the plan of a run. Its lines depend on that design alone.
+//! `program` walks a client's steps, and gets their lines from `locking` and `requests`.
 //! `line` has the vocabulary. The live test `listing` executes the text.
 
 mod client;

@@ -190,7 +190,11 @@ fn key_meaning(client: Client) -> Text {
         .filter(|_| client.settings().names_operation_after_data(&scenario.resources));
     if let Some(template) = template {
         let key = client.key_name();
-        return tr!("-- {key} is made from the data's id alone: {template}.", key, template = template.to_string());
+        return tr!(
+            "-- {key} is the same in every request for that data: {template}.",
+            key,
+            template = template.to_string()
+        );
     }
     match client.job() {
         Some(job) if Usage::new(client.side, job).is_scheduled => {

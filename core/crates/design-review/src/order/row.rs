@@ -5,20 +5,24 @@
 //! other side, so a result can be both.
 
 use locklab_checker::{Harm, RunVerdict, Target};
+use locklab_compare::sweep::FAULTY_CLIENT;
 use locklab_compare::{CellVerdict, FailureMode, Inapplicable};
 use locklab_edits::Design;
 use locklab_history::time::Span;
 use locklab_history::{Machine, RenewalMargin};
 use locklab_i18n::{Text, tr};
+use locklab_scenario::FaultKind;
 use serde::Serialize;
 
-use super::{SLOW_WORK, Side, has_same_faults};
+use super::standing::{Side, Tested};
 use crate::condition::Family;
 use crate::expected::Expected;
 use crate::failure::Failure;
 use crate::report::{fault_names, harm_phrase, stated_faults, title, tolerated_pause};
 use crate::schedule::allowed_lateness;
-use crate::{Assessment, Condition, Review};
+use crate::{Assessment, Condition};
+
+pub(crate) const SLOW_WORK: Condition = Condition::Mode(FailureMode::LongWork);
 
 /// How the new design differs from its baseline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -35,7 +39,7 @@ pub enum Change {
 }
 
 /// The results of both designs under one fault.
-pub(super) struct Row<'a> {
+pub(crate) struct Row<'a> {
     pub condition: Condition,
     pub title: Text,
     /// The fault, as the subject of a sentence.
@@ -47,7 +51,7 @@ pub(super) struct Row<'a> {
 }
 
 /// The result of one design under one fault.
-pub(super) struct SideResult<'a> {
+pub(crate) struct SideResult<'a> {
     pub design: &'a Design,
     /// What was tested, if the fault can happen to the design.
     pub assessment: Option<&'a Assessment>,
@@ -59,7 +63,7 @@ pub(super) struct SideResult<'a> {
 }
 
 /// What makes one result worse than another.
-pub(super) enum Loss<'a> {
+pub(crate) enum Loss<'a> {
     Harm(&'a Failure),
     Margin,
 }
@@ -82,35 +86,34 @@ impl Change {
 
 impl<'a> Row<'a> {
     /// Returns a row for each test of either design, the likeliest fault first.
-    pub fn all(sides: &'a [Side; 2]) -> Vec<Row<'a>> {
-        let designs = sides.each_ref().map(|side| &side.own.current().design);
-        let row = |condition, (title, cause), reviews: [Option<&'a Review>; 2], tests: &[Condition]| Row {
+    pub fn all(sides: [Side<'a>; 2]) -> Vec<Row<'a>> {
+        let designs = sides.map(|side| &side.own.assessment.design);
+        let row = |condition, (title, cause), reviews: [Option<Tested<'a>>; 2], tests: &[Condition]| Row {
             condition,
             title,
             cause,
-            results: [0, 1].map(|index| SideResult::new(&sides[index], reviews[index], condition, tests)),
+            results: [0, 1].map(|index| SideResult::new(sides[index], reviews[index], condition, tests)),
             stated: designs.iter().filter_map(|design| stated_size(design, condition)).collect(),
         };
-        let own = sides.each_ref().map(|side| Some(&side.own));
+        let own = sides.map(|side| Some(side.own));
         let names = |condition| (title(condition), fault_names(&[condition], designs[1]));
         let mut rows = vec![row(Condition::NoFault, names(Condition::NoFault), own, &[Condition::NoFault])];
         let is_same = has_same_faults(designs[0], designs[1]);
         for index in (usize::from(is_same)..2).filter(|index| !designs[*index].scenario.faults.is_empty()) {
-            let reviews =
-                [0, 1].map(|it| if is_same || it == index { own[it] } else { sides[it].with_other_faults.as_ref() });
+            let reviews = [0, 1].map(|it| if is_same || it == index { own[it] } else { sides[it].with_other_faults });
             let name = stated_faults(&designs[index].scenario, designs[index]);
             let tests = [Condition::AsWritten, Condition::WorstMoment];
             rows.push(row(Condition::WorstMoment, (name.clone(), name), reviews, &tests));
         }
         let mut added =
-            Vec::from_iter(sides.iter().flat_map(|side| &side.own.conditions).filter(|it| !it.is_expected()));
+            Vec::from_iter(sides.iter().flat_map(|side| &side.own.review.conditions).filter(|it| !it.is_expected()));
         added.sort_by_key(|condition| **condition != Condition::LateStart);
         for condition in added {
             if rows.iter().all(|row| row.condition != *condition) {
                 rows.push(row(*condition, names(*condition), own, &[*condition]));
             }
         }
-        if let slow @ [Some(_), Some(_)] = sides.each_ref().map(|side| side.with_slow_work.as_ref()) {
+        if let slow @ [Some(_), Some(_)] = sides.map(|side| side.with_slow_work) {
             let name = FailureMode::LongWork.heading();
             rows.push(row(SLOW_WORK, (name.clone(), name), slow, &[Condition::NoFault]));
         }
@@ -179,32 +182,44 @@ impl<'a> SideResult<'a> {
         }
     }
 
-    /// Sums up the `tests` of a `review`, which stand for the `condition` of a row.
-    fn new(side: &'a Side, review: Option<&'a Review>, condition: Condition, tests: &[Condition]) -> SideResult<'a> {
-        let design = &side.own.current().design;
+    /// Sums up some `tests`, which stand for the `condition` of a row.
+    fn new(side: Side<'a>, tested: Option<Tested<'a>>, condition: Condition, tests: &[Condition]) -> SideResult<'a> {
+        let design = &side.own.assessment.design;
         // What fails without a fault fails with any, also with one that cannot happen to the design.
-        let mut flaws = side.own.current().failures();
+        let mut flaws = side.own.assessment.failures();
         flaws.retain(|failure| failure.condition == Condition::NoFault);
-        let tests =
-            Vec::from_iter(tests.iter().copied().filter(|it| review.is_some_and(|r| r.conditions.contains(it))));
-        let Some(review) = review.filter(|_| !tests.is_empty()) else {
+        let tests = Vec::from_iter(
+            tests.iter().copied().filter(|it| tested.is_some_and(|of| of.review.conditions.contains(it))),
+        );
+        let Some(Tested { review, assessment }) = tested.filter(|_| !tests.is_empty()) else {
             let verdict = Some(CellVerdict::NotApplicable { reason: Inapplicable::NoSuchServer });
             return SideResult { design, assessment: None, verdict, failures: flaws, margin: None };
         };
-        let assessment = review.current();
         let mut failures = assessment.failures();
         failures.retain(|failure| tests.contains(&failure.condition));
         failures.sort_by_key(|failure| failure.harm);
         let worst = failures.first().map(|failure| failure.condition).or(tests.last().copied());
-        let is_complete = review.is_tested(assessment, &tests)
+        let is_complete = (!side.needs_searches || review.is_tested(assessment, &tests))
             && tests.iter().all(|it| assessment.finding(*it).is_some_and(|finding| !finding.is_partial));
         let verdict =
             worst.and_then(|it| assessment.finding(it)).filter(|_| is_complete).map(|it| it.result.verdict.clone());
-        let margin = (!failures.is_empty()).then(|| margin(side.own.current(), condition));
+        let margin = (!failures.is_empty()).then(|| margin(side.own.assessment, condition));
         failures.extend(flaws);
         failures.sort_by_key(|failure| failure.harm);
         SideResult { design, assessment: Some(assessment), verdict, failures, margin: margin.flatten() }
     }
+}
+
+/// Returns whether two files state the same kinds of fault, with the same lengths.
+pub(crate) fn has_same_faults(one: &Design, other: &Design) -> bool {
+    let kinds = |it: &Design| {
+        Vec::from_iter(it.scenario.faults.iter().map(|fault| match fault.kind.with_client(FAULTY_CLIENT) {
+            // Each file has its own names for its keys.
+            kind @ (FaultKind::Evict { .. } | FaultKind::Operator { .. }) => Err(kind.fault_type()),
+            kind => Ok(kind),
+        }))
+    };
+    kinds(one) == kinds(other)
 }
 
 /// Returns whether a margin has lost over a quarter.
@@ -213,7 +228,7 @@ pub(super) fn is_much_smaller(margin: u64, former: u64) -> bool {
 }
 
 /// Returns the largest fault that is harmless. A margin that runs do not confirm is zero.
-fn margin(assessment: &Assessment, condition: Condition) -> Option<Span> {
+pub(crate) fn margin(assessment: &Assessment, condition: Condition) -> Option<Span> {
     if assessment.finding(Condition::NoFault).is_some_and(|finding| finding.result.has_wrong_data()) {
         return Some(Span::ZERO);
     }

@@ -3,14 +3,32 @@
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 
-use super::Side;
 use super::row::is_much_smaller;
-use crate::Verdict;
 use crate::report::{Proviso, provisos};
+use crate::{Assessment, Review, Verdict};
+
+/// The tests of one of two designs.
+#[derive(Clone, Copy)]
+pub(crate) struct Side<'a> {
+    /// As its file describes it.
+    pub own: Tested<'a>,
+    /// With the faults of the other file, if those are different and can happen to it.
+    pub with_other_faults: Option<Tested<'a>>,
+    pub with_slow_work: Option<Tested<'a>>,
+    /// Whether a result counts only once the model checker has attacked it, and not after its ordinary runs.
+    pub needs_searches: bool,
+}
+
+/// A design, and the review that has tested it.
+#[derive(Clone, Copy)]
+pub(crate) struct Tested<'a> {
+    pub review: &'a Review,
+    pub assessment: &'a Assessment,
+}
 
 /// A verdict, from worst to best.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Grade {
+pub(crate) enum Grade {
     Broken,
     AtRisk,
     SafeIf,
@@ -18,7 +36,7 @@ pub(super) enum Grade {
 }
 
 /// What can be said of a design as a whole.
-pub(super) struct Standing {
+pub(crate) struct Standing {
     pub verdict: Verdict,
     /// Empty unless it is safe.
     provisos: Vec<Proviso>,
@@ -26,10 +44,23 @@ pub(super) struct Standing {
     pub wait_after_crash: Option<Span>,
 }
 
+impl<'a> Side<'a> {
+    /// Returns the tests from which the design has its verdict.
+    pub fn decisive(self) -> Tested<'a> {
+        let is_decisive = |it: &Tested| !it.assessment.failures().is_empty() && self.own.verdict() != Verdict::Broken;
+        self.with_other_faults.filter(is_decisive).unwrap_or(self.own)
+    }
+}
+
+impl Tested<'_> {
+    pub fn verdict(self) -> Verdict {
+        self.review.verdict(self.assessment)
+    }
+}
+
 impl Standing {
-    pub fn of(side: &Side) -> Standing {
-        let own = side.own.current();
-        let verdict = if side.broken_by_other_faults().is_some() { Verdict::Broken } else { side.own.verdict(own) };
+    pub fn of(side: Side) -> Standing {
+        let (own, verdict) = (side.own.assessment, side.decisive().verdict());
         let wait_after_crash = match own.design.takes_lock() {
             true => own.design.lock.has_lease.then(|| own.design.leases().1),
             false => Some(Span::ZERO),

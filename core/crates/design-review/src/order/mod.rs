@@ -2,19 +2,23 @@
 //!
 //! The verdict comes first. Between equal verdicts, the rows and the provisos decide.
 
+mod row;
+pub use row::Change;
+pub(crate) use row::{Loss, Row, SLOW_WORK, has_same_faults, margin};
+mod standing;
+pub(crate) use standing::{Grade, Side, Standing, Tested};
+
 use std::cmp::Ordering;
 
 use locklab_checker::Harm;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 
-use super::row::{Change, Loss, Row};
-use super::standing::Standing;
 use crate::Condition;
 use crate::report::harm_phrase;
 
 /// Two designs with their results. An index of 0 stands for the old one, and 1 for the new one.
-pub(super) struct Order<'a> {
+pub(crate) struct Order<'a> {
     pub standings: [Standing; 2],
     pub rows: Vec<Row<'a>>,
 }
@@ -44,7 +48,7 @@ impl<'a> Order<'a> {
             Change::BetterAndWorse => tr!("change" => "Better and worse"),
         };
         let reasons = [0, 1].into_iter().filter(|_| self.by_verdict().is_eq()).filter_map(|it| self.main_clause(it));
-        let price = self.waits().filter(|[before, after]| after.0 > 2 * before.0).map(|[before, after]| match before {
+        let price = self.doubled_wait().map(|[before, after]| match before {
             Span::ZERO => tr!("a crash now blocks the others for up to {after}", after),
             _ => tr!("the wait after a crash rises from {before} to {after}", before, after),
         });
@@ -67,6 +71,11 @@ impl<'a> Order<'a> {
     pub fn waits(&self) -> Option<[Span; 2]> {
         let [before, after] = self.standings.each_ref().map(|it| it.wait_after_crash);
         Some([before?, after?]).filter(|_| before != after)
+    }
+
+    /// Returns them if the new one is over twice as long.
+    pub fn doubled_wait(&self) -> Option<[Span; 2]> {
+        self.waits().filter(|[before, after]| after.0 > 2 * before.0)
     }
 
     /// Returns the rows in which the design with this index is the worse one. A harm matters more than a margin.
@@ -106,7 +115,7 @@ impl<'a> Order<'a> {
     }
 
     /// Compares the new verdict with the old one. They count as equal if either is missing.
-    fn by_verdict(&self) -> Ordering {
+    pub fn by_verdict(&self) -> Ordering {
         let [before, after] = self.standings.each_ref().map(Standing::grade);
         after.zip(before).map_or(Ordering::Equal, |(after, before)| after.cmp(&before))
     }
@@ -116,18 +125,17 @@ impl<'a> Order<'a> {
     }
 
     /// Names the main way in which the design with this index is the worse one.
-    fn main_clause(&self, index: usize) -> Option<Text> {
+    pub fn main_clause(&self, index: usize) -> Option<Text> {
         let (rows, is_new) = (self.losses(index), index == 1);
         let proviso = self.proviso_of(index).map(|clause| match is_new {
             true => tr!("it is now safe only if {clause}", clause),
             false => tr!("it was safe only if {clause}", clause),
         });
-        let count = || match rows.len() as u64 {
-            0 => None,
-            n if is_new => Some(tr!("{n} test has a worse result" | "{n} tests have a worse result", n)),
-            n => Some(tr!("{n} test has a better result" | "{n} tests have a better result", n)),
+        let first = || match (&rows.first()?.cause, is_new) {
+            (cause, true) => Some(tr!("{cause} now has a worse result", cause)),
+            (cause, false) => Some(tr!("{cause} now has a better result", cause)),
         };
-        proviso.or_else(|| rows.iter().find_map(|row| self.clause(row, index))).or_else(count)
+        proviso.or_else(|| rows.iter().find_map(|row| self.clause(row, index))).or_else(first)
     }
 }
 

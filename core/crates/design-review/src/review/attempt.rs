@@ -1,0 +1,93 @@
+//! Looks up the remedies that are worth a review: those with which the run that the report shows loses its problem.
+
+use locklab_edits::Design;
+use locklab_edits::fix::{Fix, Problem, TrialRun};
+use locklab_scenario::EditKind;
+
+use super::Review;
+use crate::trial::Origin;
+use crate::{Assessment, TestBed, Trial};
+
+/// A remedy that is to be tested.
+#[derive(Clone, Debug)]
+pub(crate) struct Attempt {
+    pub fix: Fix,
+    /// Whether the run that the report shows still has its harm, by another cause.
+    pub repeats_harm: bool,
+    pub joining: Joining,
+}
+
+/// A remedy that leaves the design broken by another cause is joined with the first remedy for that, once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Joining {
+    Due,
+    Done,
+    /// This is the joined remedy. If it is listed, it takes the place of the next attempt.
+    Result,
+}
+
+/// What the table has for the worst failure. See [`Advice`](super::Advice).
+#[derive(Debug)]
+pub(crate) struct Lookup {
+    pub problem: Problem,
+    pub excluded: Vec<EditKind>,
+    pub tried: Vec<Fix>,
+    pub attempts: Vec<Attempt>,
+}
+
+impl Review {
+    pub(crate) fn look_up(&self) -> Lookup {
+        let (advice, design) = (self.advice.as_ref().expect("a lookup is for the advice"), &self.current().design);
+        let trial = &advice.risk.worst().trial;
+        let run = trial.replay(design).expect("the advice began with this run");
+        let problem = advice.problem.behind_defect(design, &run, |repaired| repeat(trial, repaired));
+        let fixes = problem.fixes(design, &run.history).filter(|fix| advice.is_needed() || !fix.is_reinforcement());
+        let (tried, ruled_out): (Vec<Fix>, Vec<Fix>) = fixes.partition(|fix| fix.ruled_out().is_empty());
+        let attempts = promising(tried.clone(), design, trial, problem).map(|(fix, run)| Attempt {
+            fix,
+            repeats_harm: has_harm(run.as_ref(), problem),
+            joining: Joining::Due,
+        });
+        let excluded = ruled_out.iter().flat_map(Fix::ruled_out).collect();
+        Lookup { problem, excluded, attempts: attempts.collect(), tried }
+    }
+
+    /// Joins the next attempt, whose design is `broken`, with the first remedy for the worst failure of that.
+    pub(crate) fn join(&self, broken: &Assessment) -> Option<Attempt> {
+        let advice = self.advice.as_ref()?;
+        let (first, failure) = (&advice.open.as_ref()?.front()?.fix, self.main_risk(broken)?.0.remove(0));
+        let run = failure.trial.replay(&broken.design)?;
+        let problem = Problem::of_harm(&run, failure.harm);
+        let problem = problem.behind_defect(&broken.design.adopted(), &run, |it| repeat(&failure.trial, it));
+        let (fix, _) =
+            promising(first.joined_with(problem, &run.history), &broken.design, &failure.trial, problem).next()?;
+        let repeats_harm = has_harm(repeat(&advice.risk.worst().trial, &fix.design).as_ref(), advice.problem);
+        Some(Attempt { fix, repeats_harm, joining: Joining::Result })
+    }
+}
+
+/// Iterates over the `fixes` of a `design` with which its `trial` no longer has the `problem`, each with that run.
+fn promising(
+    fixes: Vec<Fix>,
+    design: &Design,
+    trial: &Trial,
+    problem: Problem,
+) -> impl Iterator<Item = (Fix, Option<TrialRun>)> {
+    let before = TrialRun::new(design, &design.scenario);
+    fixes.into_iter().filter_map(move |mut fix| {
+        fix.own_run(before.as_ref()?)?;
+        let run = repeat(trial, &fix.design);
+        let has_problem = run.iter().flat_map(TrialRun::blames).any(|blame| problem.is(blame));
+        (!has_problem).then_some((fix, run))
+    })
+}
+
+/// Returns `None` if the design cannot have such a run.
+fn repeat(trial: &Trial, design: &Design) -> Option<TrialRun> {
+    let is_used = |wanted| matches!(trial.origin, Origin::Workload { id, .. } if id == wanted);
+    Some(TestBed::with_only(design.clone(), &is_used).ok()?.repeat_with_run(trial)?.1)
+}
+
+fn has_harm(run: Option<&TrialRun>, problem: Problem) -> bool {
+    run.into_iter().flat_map(TrialRun::blames).any(|blame| problem.has_harm(blame.harm))
+}
