@@ -66,6 +66,9 @@ impl ProgressLine {
             return;
         }
         let findings = Document::build(|doc| {
+            if env!("LOCKLAB_PROFILE") == "debug" {
+                doc.paragraph(tr!("This is a debug build. `cargo run --release` is far faster."));
+            }
             interim.problem.iter().chain(&interim.answer).for_each(|sentence| doc.paragraph(sentence));
         });
         let findings = terminal::render(&findings, self.language);

@@ -21,7 +21,7 @@ fn what_goes_wrong_and_then_a_provisional_answer_are_shown_before_the_report() {
         state = receive(state, messages.next().unwrap());
     }
     let html = render(state.clone());
-    for expected in ["Looking for a fix", "Broken: a pause of 8 s", "was paused", "drawing wide"] {
+    for expected in ["Testing the remedies", "Broken: a pause of 8 s", "was paused", "drawing wide"] {
         assert!(html.contains(expected), "{expected}");
     }
     assert!(!html.contains("Provisional"));

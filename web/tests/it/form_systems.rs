@@ -15,11 +15,7 @@ use crate::worker::run_job;
 /// Returns the request of the state's review, for pauses only and with little model checking.
 pub fn quick_request(state: &State) -> DesignRequest {
     let Some(JobRequest::Design(request)) = state.design_job() else { panic!("no review is running") };
-    DesignRequest {
-        only: vec![FailureMode::Pause.into()],
-        budget: Budget { states_per_fault: 100, ..request.budget },
-        ..request
-    }
+    DesignRequest { only: vec![FailureMode::Pause.into()], budget: Budget::per_search(100), ..request }
 }
 
 /// Checks that the review says these things, in this order.

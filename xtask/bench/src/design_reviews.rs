@@ -1,4 +1,6 @@
-//! Measures the design review of the README's example, of each starter, and of ever more resources.
+//! Measures design reviews: of the README's example, the starters, ever more resources, and ordinary designs.
+
+use std::fs;
 
 use locklab_core::Language;
 use locklab_core::api::{RunSpec, ScenarioSource};
@@ -10,6 +12,9 @@ use crate::stopwatch::Stopwatch;
 
 /// The design that the README reviews.
 pub const ORDERS: &str = include_str!("../../../docs/examples/orders.toml");
+
+/// The folders with ordinary designs: those from public questions, and the examples of the skill.
+const ORDINARY: [&str; 2] = ["../../core/tests/it/data/questions", "../../skills/locklab/examples"];
 
 /// The cost of one review with the default options.
 #[derive(Clone, Debug, Serialize)]
@@ -30,6 +35,20 @@ pub fn measure() -> anyhow::Result<Vec<Measurement>> {
     [measure_design("orders.toml", ORDERS)].into_iter().chain(starters).chain(sizes).collect()
 }
 
+/// Reviews each ordinary design once, on one thread. Returns their times in ascending order.
+pub fn measure_ordinary() -> anyhow::Result<Vec<Measurement>> {
+    let mut measurements = Vec::new();
+    for folder in ORDINARY {
+        for entry in fs::read_dir(format!("{}/{folder}", env!("CARGO_MANIFEST_DIR")))? {
+            let entry = entry?;
+            measurements
+                .push(measure_design(&entry.file_name().to_string_lossy(), &fs::read_to_string(entry.path())?)?);
+        }
+    }
+    measurements.sort_by(|one, other| one.seconds.total_cmp(&other.seconds));
+    Ok(measurements)
+}
+
 /// Returns a design that reads and writes this many resources under one lock, and expects a pause.
 fn with_resources(count: u32) -> String {
     let each = |template: &str| String::from_iter((0..count).map(|index| template.replace('#', &index.to_string())));
@@ -45,6 +64,7 @@ fn with_resources(count: u32) -> String {
 
 fn measure_design(name: &str, text: &str) -> anyhow::Result<Measurement> {
     let stopwatch = Stopwatch::start();
-    let report = review_design(&DesignRequest::new(RunSpec::new(ScenarioSource::new(name, text))))?;
+    let request = DesignRequest::new(RunSpec::new(ScenarioSource::new(name, text)));
+    let report = review_design(&DesignRequest { has_other_locks: false, ..request })?;
     Ok(Measurement { name: name.to_owned(), effort: report.effort, seconds: stopwatch.cpu_seconds() })
 }

@@ -33,6 +33,7 @@ pub struct Results {
     version: u32,
     machine: Machine,
     design_reviews: Vec<design_reviews::Measurement>,
+    ordinary_reviews: Vec<design_reviews::Measurement>,
     commands: Vec<commands::Measurement>,
     search: search::Results,
     counterexamples: Vec<counterexamples::Measurement>,
@@ -45,6 +46,7 @@ impl Results {
         Ok(Results {
             version: 2,
             design_reviews: design_reviews::measure()?,
+            ordinary_reviews: design_reviews::measure_ordinary()?,
             commands: commands::measure()?,
             search: search::measure()?,
             counterexamples: counterexamples::measure()?,

@@ -59,6 +59,7 @@ fn all_blocks(results: &Results, language: Language) -> Vec<Block> {
     let localize = |text: Text| text.in_language(language).to_owned();
     vec![
         ("machine", format!("{}\n", results.machine)),
+        ("ordinary-reviews", ordinary_reviews(results, &localize)),
         ("design-reviews", design_reviews(results, &localize)),
         ("commands", commands(results, &localize)),
         ("redlock", redlock_table(results, &localize)),
@@ -66,6 +67,14 @@ fn all_blocks(results: &Results, language: Language) -> Vec<Block> {
         ("counterexamples", counterexamples(results, &localize)),
         ("growth", growth(results, &localize)),
     ]
+}
+
+fn ordinary_reviews(results: &Results, localize: &impl Fn(Text) -> String) -> String {
+    let sorted = &results.ordinary_reviews;
+    let times =
+        [50, 95, 100].map(|percent| format!("{:.1} s", sorted[(sorted.len() * percent).div_ceil(100) - 1].seconds));
+    let row = [sorted.len().to_string()].into_iter().chain(times).collect();
+    table(&[tr!("designs"), tr!("median"), tr!("95th percentile"), tr!("slowest")].map(localize), [row].into_iter())
 }
 
 fn design_reviews(results: &Results, localize: &impl Fn(Text) -> String) -> String {

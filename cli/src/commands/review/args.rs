@@ -58,6 +58,10 @@ pub struct ReviewArgs {
     /// Test only these faults, such as pause, or trials from a report.
     #[arg(long, value_name = "FAULT", value_delimiter = ',', value_parser = parse_single_fault)]
     pub faults: Vec<String>,
+    /// The states that the model checker may explore for a design [default: 60000].
+    #[arg(long, allow_hyphen_values = true, value_name = "N", conflicts_with = "exec")]
+    #[arg(value_parser = integer_in::<u32>(1..=1_000_000_000))]
+    pub max_states: Option<u32>,
     /// The redis-server or valkey-server to start for --exec [default: from PATH].
     #[arg(long, value_name = "FILE", requires = "exec", conflicts_with_all = ["names", "locks"])]
     pub server_binary: Option<PathBuf>,

@@ -34,6 +34,7 @@ pub fn review(
     let mut destinations = args.output.destinations(Format::RESULTS, language)?;
     destinations.retain(|destination| fix_file.is_none() || !destination.is_stdout());
     let spec = spec(selection.only_scenario()?, selection, args)?;
+    let budget = args.max_states.map_or_else(Budget::default, |it| Budget { states: it as usize, ..Budget::default() });
     if let Some(name) = &args.baseline {
         let old = Selection::resolve(slice::from_ref(name), &ScenarioArgs::default(), &[ArgumentKind::Scenario])?;
         // The flags describe the change, or else a lock that they name could never be compared.
@@ -41,6 +42,7 @@ pub fn review(
             specs: [RunSpec::new(old.only_scenario()?.clone()), spec],
             only: conditions(&args.faults)?,
             has_review: destinations.iter().any(|it| !matches!(it.format, Format::Csv | Format::Json | Format::Junit)),
+            budget,
         };
         return baseline::review(&request, &destinations, args, language);
     }
@@ -49,7 +51,8 @@ pub fn review(
         only: conditions(&args.faults)?,
         is_detailed: args.output.verbose.extent() == Extent::Full
             || destinations.iter().any(|it| matches!(it.format, Format::Csv | Format::Json | Format::Junit)),
-        budget: Budget::default(),
+        has_other_locks: destinations.iter().any(|it| it.extent == Extent::Full || it.format == Format::Json),
+        budget,
     };
 
     let mut job = DesignJob::new(&request)?;

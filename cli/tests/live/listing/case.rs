@@ -33,7 +33,7 @@ impl Case {
     /// Takes the listing and the failing run from a review.
     pub fn reviewed(scenario: &Scenario) -> Case {
         // The model checker would take most of the time, only to confirm the design.
-        let budget = Budget { states_per_fault: 1, ..Budget::default() };
+        let budget = Budget::per_search(1);
         let request = DesignRequest {
             only: FAULTS.map(Into::into).into(),
             budget,
@@ -45,7 +45,7 @@ impl Case {
         let printed = document.unshortened(Language::English, 100);
         let case = match report.diagnosis.example.map(|contrast| (contrast.before, contrast.after)) {
             Some((before, Some(after))) => {
-                Case::new(scenario, report.steps[0].code.clone(), History::clone(&before.history), &after.history)
+                Case::new(scenario, report.remedies[0].code.clone(), History::clone(&before.history), &after.history)
             }
             _ => Case::edited(scenario, &[]),
         };

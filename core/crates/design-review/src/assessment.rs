@@ -26,12 +26,8 @@ pub struct Assessment {
     pub(super) safe_pause: OnceLock<Option<Span>>,
     /// The attacks of the model checker that found nothing to count against it. Some may have been cut short.
     pub(super) withstood: Vec<Attack>,
-    /// The conditions of those that were cut short.
-    pub cut_short: Vec<Condition>,
-    /// Whether one of them took so much of its budget that the others are likely to be cut short.
-    pub(super) is_too_large: bool,
-    /// The same for the searches for a missed run, which say nothing about the size of those with a stand-in.
-    pub(super) is_too_large_for_missed_run: bool,
+    /// Those that were cut short, each with its limit if more states could finish it.
+    pub(super) unfinished: Vec<(Attack, Option<usize>)>,
     /// See [`TestBed::withstands_failure_of_lock`]. `None` until that has been asked.
     pub(super) withstands_failure_of_lock: Option<bool>,
 }
@@ -44,9 +40,7 @@ impl Assessment {
             findings: Vec::new(),
             safe_pause: OnceLock::new(),
             withstood: Vec::new(),
-            cut_short: Vec::new(),
-            is_too_large: false,
-            is_too_large_for_missed_run: false,
+            unfinished: Vec::new(),
             withstands_failure_of_lock: None,
         }
     }
@@ -69,6 +63,11 @@ impl Assessment {
     /// Returns the first finding with an outdated read that needs no fault, or only the file's. It rules out a pass.
     pub fn unjudged(&self) -> Option<&ConditionResult> {
         self.findings.iter().find(|finding| finding.condition.is_expected() && finding.unjudged_run.is_some())
+    }
+
+    /// Returns the conditions under which a search was cut short.
+    pub fn cut_short(&self) -> Vec<Condition> {
+        self.unfinished.iter().map(|(attack, _)| attack.condition()).collect()
     }
 
     /// Returns each premise under which a test has failed.
@@ -105,7 +104,7 @@ impl Assessment {
         let conditions = attack.conditions().into_iter().chain([Condition::NoFault]);
         let findings = Vec::from_iter(conditions.filter_map(|condition| self.finding(condition)));
         let applies = self.finding(attack.condition()).is_some_and(|finding| finding.is_searchable());
-        if !applies || self.withstood.contains(&attack) || findings.iter().any(|finding| finding.has_damage()) {
+        if !applies || findings.iter().any(|finding| finding.has_damage()) {
             return Vec::new();
         }
         let mut properties: Vec<Property> = Harm::properties().filter(|it| !it.is_about_workload()).collect();

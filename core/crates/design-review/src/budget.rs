@@ -4,11 +4,7 @@ use std::ops::AddAssign;
 
 use serde::{Deserialize, Serialize};
 
-/// The limit on the states of a search that has no hope of being complete: it has met a run that neither ends nor
-/// repeats, or another search of the same design has run out of states. It still finds the simple counterexamples.
-pub(super) const STATES_IF_INCOMPLETE: usize = 10_000;
-
-/// The steps that a search may take for each state of its limit. This ends one that mostly revisits states.
+/// The steps of a search that count as one state. This ends a search that mostly revisits states.
 const STEPS_PER_STATE: u64 = 10;
 
 /// An amount of work.
@@ -27,31 +23,43 @@ pub struct Effort {
 pub struct Budget {
     /// Once this many ordinary runs are made, the review starts no further test, and reports what it knows.
     pub runs: u64,
-    /// The same limit for the states of the model checker.
+    /// The states of the model checker, for the design and its remedies together. What the first searches leave of
+    /// them goes to those that were cut short.
     pub states: usize,
-    /// The states for one design and one kind of fault. A search that needs more is cut short.
-    pub states_per_fault: usize,
+    /// The states of the first search of a design under one kind of fault. It is made even if no states are left, so
+    /// that nothing is called safe without an attack.
+    pub first_search: usize,
 }
 
 impl Effort {
     pub(super) const ONE_RUN: Effort = Effort { runs: 1, states: 0, steps: 0 };
 
-    /// Returns whether this uses up a limit on states.
-    pub(super) fn reaches(self, states: usize) -> bool {
-        self.states >= states || self.steps >= states as u64 * STEPS_PER_STATE
+    /// Returns how many states of a budget this has used.
+    pub(super) fn used_states(self) -> usize {
+        self.states.max(usize::try_from(self.steps / STEPS_PER_STATE).unwrap_or(usize::MAX))
     }
 }
 
 impl Budget {
+    /// Returns a budget in which every search has this many states, whatever the others need.
+    pub fn per_search(states: usize) -> Budget {
+        Budget { states: 0, first_search: states, ..Budget::default() }
+    }
+
     pub(super) fn allows(self, spent: Effort) -> bool {
-        spent.runs < self.runs && spent.states < self.states
+        spent.runs < self.runs
+    }
+
+    /// Returns the states for each of some `searches` that have `had` too few, unless that is not twice as many.
+    pub(super) fn deeper(self, spent: Effort, searches: usize, had: usize) -> Option<usize> {
+        Some(self.states.saturating_sub(spent.used_states()) / searches).filter(|states| states / 2 >= had.max(1))
     }
 }
 
-/// These are safety limits, which an ordinary design does not reach.
+/// `docs/performance.md` has the figures behind the states. An ordinary design does not reach the limit on runs.
 impl Default for Budget {
     fn default() -> Budget {
-        Budget { runs: 200_000, states: 20_000_000, states_per_fault: 300_000 }
+        Budget { runs: 400_000, states: 60_000, first_search: 2_000 }
     }
 }
 

@@ -20,6 +20,8 @@ pub struct DesignRequest {
     pub only: Vec<Condition>,
     /// See [`Scope::is_detailed`].
     pub is_detailed: bool,
+    /// See [`Scope::has_other_locks`].
+    pub has_other_locks: bool,
     /// The most work to do.
     pub budget: Budget,
 }
@@ -43,7 +45,7 @@ pub struct DesignJob {
 impl DesignRequest {
     /// Creates a request for all failure modes.
     pub fn new(spec: RunSpec) -> DesignRequest {
-        DesignRequest { spec, only: Vec::new(), is_detailed: false, budget: Budget::default() }
+        DesignRequest { spec, only: Vec::new(), is_detailed: false, has_other_locks: true, budget: Budget::default() }
     }
 }
 
@@ -74,7 +76,12 @@ impl DesignJob {
         Ok(DesignJob {
             review: Review::new(
                 test_bed,
-                Scope { only: request.only.clone(), is_detailed: request.is_detailed, budget: request.budget },
+                Scope {
+                    only: request.only.clone(),
+                    is_detailed: request.is_detailed,
+                    has_other_locks: request.has_other_locks,
+                    budget: request.budget,
+                },
             ),
             source: loaded.text().to_string(),
             ignored,

@@ -15,12 +15,12 @@ use locklab_scenario::{ClientSettings, ResourceStore, Topology};
 use locklab_simulator::FaultClass;
 
 use super::attack::Attack;
-use super::model_check::{Checked, IsStopped, ModelCheck};
+use super::model_check::{Checked, Meter, ModelCheck};
 use super::test_bed::TestBed;
 use super::test_case::Premise;
 
 /// The faults that reach an application only through its lock, unless the lock's server has data too.
-const FAULTS_OF_THE_LOCK: [FaultClass; 9] = [
+pub(super) const FAULTS_OF_THE_LOCK: [FaultClass; 9] = [
     FaultClass::Failover,
     FaultClass::CrashServer,
     FaultClass::CrashDataLoss,
@@ -33,28 +33,25 @@ const FAULTS_OF_THE_LOCK: [FaultClass; 9] = [
 ];
 
 impl TestBed {
-    /// Returns whether no failure of the lock does harm, apart from the requests that it turns away or holds up. That
-    /// takes two searches of at most `max_states` each.
+    /// Returns whether no failure of the lock does harm, apart from the requests that it turns away or holds up.
+    /// Its searches have `max_states` together.
     ///
     /// This only stands in for searches of the same two requests. It is no reason to remove the lock: without one, more
     /// requests can compete, and use up each other's attempts.
-    pub fn withstands_failure_of_lock(
-        &self,
-        max_states: usize,
-        failed_premises: &[Premise],
-        is_stopped: IsStopped,
-    ) -> bool {
+    pub fn withstands_failure_of_lock(&self, max_states: usize) -> bool {
+        self.search_with_failing_lock(&[], &mut Meter::new(max_states, &mut |_| false))
+    }
+
+    pub(super) fn search_with_failing_lock(&self, failed_premises: &[Premise], meter: &mut Meter) -> bool {
         let design = &self.design;
         if (uses_tokens(design) && !self.has_tokens_like_a_counter()) || shares_server_with_data(design) {
             return false;
         }
-        // A fault multiplies the states by ten or more, so a larger stand-in would only precede the real searches.
-        let max_states = max_states / 10;
         let lock = &design.lock.unreliable(Unreliability::Overlap, uses_tokens(design));
         let properties = &Vec::from_iter(Harm::properties().chain([Property::NoOutdatedRead]));
-        let overlap =
-            ModelCheck { test_bed: self, lock, attack: Attack::NoFault, properties, failed_premises, max_states };
-        matches!(overlap.run(is_stopped), Checked::Confirmed) && overlap.holds_if_lock_fails(is_stopped)
+        let overlap = ModelCheck { test_bed: self, lock, attack: Attack::NoFault, properties, failed_premises };
+        matches!(overlap.run(meter), Checked::Confirmed)
+            && matches!(overlap.run_while_lock_fails(meter), Checked::Confirmed)
     }
 
     /// Returns whether the stand-in's counter can issue the tokens in every order in which the real lock can.
@@ -80,35 +77,34 @@ impl TestBed {
 
 impl ModelCheck<'_> {
     /// Like [`ModelCheck::run`], for a design that [withstands](TestBed::withstands_failure_of_lock) the failure of its
-    /// lock. The search for a missed run is further limited to `states_for_missed_run`.
-    pub fn run_with_stand_in(self, states_for_missed_run: usize, is_stopped: IsStopped) -> Checked {
-        if !self.holds_if_lock_fails(is_stopped) {
-            return self.run(is_stopped);
+    /// lock.
+    pub fn run_with_stand_in(self, meter: &mut Meter) -> Checked {
+        let for_damage = self.run_while_lock_fails(meter);
+        if matches!(for_damage, Checked::Refuted(_) | Checked::Undecided) {
+            return self.run(meter);
         }
         let scenario = &self.test_bed.design.scenario;
         let has_job = scenario.resources.iter().any(|it| it.kind.has_shared_runs());
         let has_queue = scenario.clients.iter().any(|client| client.redelivery.is_some());
         if !(has_job || has_queue) || !self.properties.contains(&Property::NoMissedRun) {
-            return Checked::Confirmed;
+            return for_damage;
         }
-        let max_states = self.max_states.min(states_for_missed_run);
-        match (ModelCheck { properties: &[Property::NoMissedRun], max_states, ..self }).run(is_stopped) {
-            Checked::CutShort => Checked::NoDamage,
-            decided => decided,
+        match (ModelCheck { properties: &[Property::NoMissedRun], ..self }).run(meter) {
+            Checked::Confirmed => for_damage,
+            other => other,
         }
     }
 
-    /// Returns whether the design withstands the attack while its lock fails in every way. The design must
-    /// withstand the overlap of its holders.
-    fn holds_if_lock_fails(self, is_stopped: IsStopped) -> bool {
+    /// Makes the attack while the lock fails in every way. The design must withstand the overlap of its holders.
+    fn run_while_lock_fails(self, meter: &mut Meter) -> Checked {
         let mut classes =
             self.attack.options(self.test_bed).into_iter().flat_map(|it| Vec::from_iter(it.budget.iter()));
         if classes.any(|(class, _)| FAULTS_OF_THE_LOCK.contains(&class)) {
-            return true;
+            return Checked::Confirmed;
         }
         let properties = &Vec::from_iter(self.properties.iter().copied().filter(|it| *it != Property::NoMissedRun));
         let lock = &worst_stand_in(&self.test_bed.design);
-        matches!(ModelCheck { lock, properties, ..self }.run(is_stopped), Checked::Confirmed)
+        ModelCheck { lock, properties, ..self }.run(meter)
     }
 }
 

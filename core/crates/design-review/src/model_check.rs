@@ -3,6 +3,7 @@
 //! It chooses the start times, the order of events, and the moment, victim and length of one fault. Each search is
 //! bounded by states, so its result is the same on every machine.
 
+use std::collections::VecDeque;
 use std::mem::discriminant;
 
 use locklab_api::recorded_choices;
@@ -17,13 +18,13 @@ use locklab_search::{Arrivals, Bound, Counterexample, Search, SearchAnswer, Sear
 use locklab_simulator::{FaultBudget, FaultClass};
 
 use super::attack::Attack;
-use super::budget::{Effort, STATES_IF_INCOMPLETE};
+use super::budget::Effort;
 use super::test_bed::TestBed;
 use super::test_case::Premise;
 use super::trial::{Origin, Trial, stagger};
 use super::workload::Workload;
 
-/// The states between two checks of the limit.
+/// The states of one turn.
 const STRIDE: usize = 250;
 
 /// The result of an [`Attack`].
@@ -31,15 +32,29 @@ const STRIDE: usize = 250;
 pub(super) enum Checked {
     /// No run within the search's bounds does harm.
     Confirmed,
-    /// None did, but a search reached its limit or could not decide.
-    CutShort,
-    /// The search for damage is complete, and that for a missed run or a lost message was cut short.
-    NoDamage,
+    /// None did, but the search reached its limit.
+    OutOfStates,
+    /// None did, but the search left something open that more states would not settle.
+    Undecided,
     Refuted(Box<Trial>),
 }
 
-/// Is told of each piece of work, and says whether to stop.
-pub(super) type IsStopped<'a> = &'a mut dyn FnMut(Effort) -> bool;
+/// Counts the work of the searches that share a limit on states.
+pub(super) struct Meter<'a> {
+    limit: usize,
+    spent: Effort,
+    /// Is told of each piece of work, and says whether to stop.
+    is_stopped: &'a mut dyn FnMut(Effort) -> bool,
+}
+
+/// The search of one workload.
+struct WorkloadSearch<'a> {
+    workload: &'a Workload,
+    scenario: Scenario,
+    search: Search,
+    /// The properties whose counterexample does not count.
+    dismissed: Vec<Property>,
+}
 
 /// One attack on one design.
 #[derive(Clone, Copy)]
@@ -52,13 +67,29 @@ pub(super) struct ModelCheck<'a> {
     pub properties: &'a [Property],
     /// The premises that are provisos already, so that their workloads need no search.
     pub failed_premises: &'a [Premise],
-    /// The limit for all workloads together.
-    pub max_states: usize,
 }
 
-impl ModelCheck<'_> {
-    /// Searches the workloads. The states that the small ones leave go to the others.
-    pub fn run(self, is_stopped: IsStopped) -> Checked {
+impl<'a> Meter<'a> {
+    pub fn new(limit: usize, is_stopped: &'a mut dyn FnMut(Effort) -> bool) -> Meter<'a> {
+        Meter { limit, spent: Effort::default(), is_stopped }
+    }
+
+    fn add(&mut self, effort: Effort) {
+        self.spent += effort;
+        if (self.is_stopped)(effort) {
+            self.limit = 0;
+        }
+    }
+
+    fn is_used_up(&self) -> bool {
+        self.spent.used_states() >= self.limit
+    }
+}
+
+impl<'a> ModelCheck<'a> {
+    /// Searches the workloads in turns, up to the first counterexample that counts. Each has at least one turn, unless
+    /// the limit is zero.
+    pub fn run(self, meter: &mut Meter) -> Checked {
         let Some(options) = self.attack.options(self.test_bed) else { return Checked::Confirmed };
         // A search picks its own victim, so it needs only one of two workloads that exchange holder and rival.
         let mut distinct = Vec::from_iter(self.test_bed.workloads.iter().filter(|workload| !workload.is_mirrored));
@@ -66,59 +97,51 @@ impl ModelCheck<'_> {
         if self.attack == Attack::LateStart {
             distinct.retain(|workload| workload.ticks.is_some() && !workload.has_minimum_hold);
         }
-        let (mut result, mut states_left) = (Checked::Confirmed, self.max_states);
-        for (others, workload) in distinct.into_iter().enumerate().rev() {
-            let checked = self.search(workload, options, states_left / (others + 1), &mut |effort| {
-                states_left = states_left.saturating_sub(effort.states);
-                is_stopped(effort)
-            });
-            match checked {
-                Checked::Confirmed => {}
-                Checked::CutShort | Checked::NoDamage => result = checked,
-                Checked::Refuted(_) => return checked,
+        let mut open = VecDeque::from_iter(distinct.iter().rev().filter_map(|it| self.start(it, options)));
+        let (mut is_decided, mut first_turns) = (open.len() == distinct.len(), open.len());
+        while meter.limit > 0
+            && (first_turns > 0 || !meter.is_used_up())
+            && let Some(mut next) = open.pop_front()
+        {
+            first_turns = first_turns.saturating_sub(1);
+            let (progress, effort) = advance(&mut next.search);
+            meter.add(effort);
+            match (self.counterexample(&mut next), progress) {
+                (Some(trial), _) => return Checked::Refuted(Box::new(trial)),
+                (None, SearchProgress::Done) => is_decided &= self.is_complete(&next.search),
+                (None, _) => open.push_back(next),
             }
         }
-        result
+        open.iter_mut().for_each(|it| it.search.accept_best());
+        match open.iter_mut().find_map(|it| self.counterexample(it)) {
+            Some(trial) => Checked::Refuted(Box::new(trial)),
+            // A search that has met a run which neither ends nor repeats has no hope of being complete.
+            None if open.iter().any(|it| !has_endless_run(&it.search)) => Checked::OutOfStates,
+            None if open.is_empty() && is_decided => Checked::Confirmed,
+            None => Checked::Undecided,
+        }
     }
 
-    /// Searches one workload, up to the first counterexample that counts.
-    fn search(self, workload: &Workload, options: SearchOptions, mut limit: usize, is_stopped: IsStopped) -> Checked {
+    /// Judges what a search has newly found, and returns the first run that counts.
+    fn counterexample(
+        self,
+        WorkloadSearch { workload, scenario, search, dismissed }: &mut WorkloadSearch,
+    ) -> Option<Trial> {
+        search.answers().find_map(|(property, answer)| match answer {
+            SearchAnswer::Violated(found) if !dismissed.contains(&property) => {
+                dismissed.push(property);
+                self.judge(workload, scenario, search, &found)
+            }
+            _ => None,
+        })
+    }
+
+    fn start(self, workload: &'a Workload, mut options: SearchOptions) -> Option<WorkloadSearch<'a>> {
         let design = &self.test_bed.design;
         let mut scenario = workload.staged(&design.lock, self.attack.staging(&design.scenario));
         if self.lock.category == LockCategory::Unreliable {
             scenario = without_lock_servers(scenario);
         }
-        let Some(mut search) = self.start(workload, &scenario, options) else { return Checked::CutShort };
-        let (mut spent, mut dismissed) = (Effort::default(), Vec::new());
-        let mut is_over = limit == 0;
-        loop {
-            if is_over {
-                search.accept_best();
-            }
-            for (property, answer) in search.answers() {
-                if let SearchAnswer::Violated(found) = answer
-                    && !dismissed.contains(&property)
-                {
-                    match self.judge(workload, &scenario, &search, &found) {
-                        Some(trial) => return Checked::Refuted(Box::new(trial)),
-                        None => dismissed.push(property),
-                    }
-                }
-            }
-            if is_over {
-                return if self.is_complete(&search) { Checked::Confirmed } else { Checked::CutShort };
-            }
-            let (progress, effort) = advance(&mut search);
-            spent += effort;
-            if has_endless_run(&search) {
-                limit = limit.min(STATES_IF_INCOMPLETE);
-            }
-            let is_used_up = spent.reaches(limit);
-            is_over = is_stopped(effort) || is_used_up || progress == SearchProgress::Done;
-        }
-    }
-
-    fn start(self, workload: &Workload, scenario: &Scenario, mut options: SearchOptions) -> Option<Search> {
         options.needs_coverage = false;
         if workload.has_fixed_arrivals() && self.attack != Attack::LateStart {
             options.arrivals = Arrivals::Scripted;
@@ -127,7 +150,8 @@ impl ModelCheck<'_> {
         if workload.is_on_schedule == [true; 2] && options.budget.count(FaultClass::CrashRestart) > 0 {
             options.budget = FaultBudget::default().with(FaultClass::Crash, 1);
         }
-        Search::with_options(scenario, self.lock, options, self.properties).ok()
+        let search = Search::with_options(&scenario, self.lock, options, self.properties).ok()?;
+        Some(WorkloadSearch { workload, scenario, search, dismissed: Vec::new() })
     }
 
     /// Returns whether a search without a counterexample that counts has left nothing open.

@@ -2,8 +2,8 @@
 
 use super::assessments::DesignId;
 use super::attack::Attack;
-use super::budget::{Effort, STATES_IF_INCOMPLETE};
-use super::model_check::{Checked, IsStopped, ModelCheck};
+use super::budget::Effort;
+use super::model_check::{Checked, Meter, ModelCheck};
 use super::review::{Attempt, Lookup};
 use super::{Assessment, Condition, ConditionResult, Review, TestBed};
 
@@ -17,9 +17,9 @@ pub struct Task {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Work {
     Runs(Condition, Depth),
-    /// See [`TestBed::withstands_failure_of_lock`].
-    FailureOfLock,
-    ModelCheck(Attack),
+    /// See [`TestBed::withstands_failure_of_lock`]. Like a model check, it has a limit on its states.
+    FailureOfLock(usize),
+    ModelCheck(Attack, usize),
     /// The remedies for the worst failure.
     Lookup,
     /// A second remedy for the design that one has left broken.
@@ -45,7 +45,7 @@ pub struct TaskResult {
 pub(super) enum Outcome {
     Runs(Box<ConditionResult>),
     WithstandsFailureOfLock(bool),
-    ModelCheck(Attack, Checked),
+    ModelCheck(Attack, Checked, usize),
     Lookup(Lookup),
     Join(Option<Box<Attempt>>),
     /// The design cannot run.
@@ -68,40 +68,32 @@ impl Review {
                 };
                 Outcome::Runs(test_bed.evaluate_until(condition, is_enough).into())
             }
-            (Ok(test_bed), Work::FailureOfLock) => {
-                Outcome::WithstandsFailureOfLock(test_bed.withstands_failure_of_lock(
-                    self.scope.budget.states_per_fault,
-                    &assessment.failed_premises(),
-                    is_stopped,
-                ))
+            (Ok(test_bed), Work::FailureOfLock(limit)) => {
+                let meter = &mut Meter::new(limit, is_stopped);
+                Outcome::WithstandsFailureOfLock(
+                    test_bed.search_with_failing_lock(&assessment.failed_premises(), meter),
+                )
             }
-            (Ok(test_bed), Work::ModelCheck(attack)) => {
-                Outcome::ModelCheck(attack, self.model_check(assessment, test_bed, attack, is_stopped))
+            (Ok(test_bed), Work::ModelCheck(attack, limit)) => {
+                let checked = model_check(assessment, test_bed, attack, &mut Meter::new(limit, is_stopped));
+                Outcome::ModelCheck(attack, checked, limit)
             }
             (Ok(_), Work::Lookup) => Outcome::Lookup(self.look_up()),
             (Ok(_), Work::Join) => Outcome::Join(self.join(assessment).map(Box::new)),
         };
         TaskResult { outcome, effort }
     }
+}
 
-    fn model_check(
-        &self,
-        assessment: &Assessment,
-        test_bed: &TestBed,
-        attack: Attack,
-        is_stopped: IsStopped,
-    ) -> Checked {
-        let properties = &assessment.open_properties(attack);
-        let failed_premises = &assessment.failed_premises();
-        let limit = self.scope.budget.states_per_fault;
-        let [max_states, for_missed_run] = [assessment.is_too_large, assessment.is_too_large_for_missed_run]
-            .map(|is_too_large| if is_too_large { limit.min(STATES_IF_INCOMPLETE) } else { limit });
-        let check =
-            ModelCheck { test_bed, lock: &test_bed.design.lock, attack, properties, failed_premises, max_states };
-        if assessment.can_use_stand_in() {
-            check.run_with_stand_in(for_missed_run, is_stopped)
-        } else {
-            check.run(is_stopped)
-        }
+impl TaskResult {
+    /// Returns after how many states the model checker found a run that the ordinary ones had missed, if it did.
+    pub fn states_to_counterexample(&self) -> Option<usize> {
+        matches!(self.outcome, Outcome::ModelCheck(_, Checked::Refuted(_), _)).then(|| self.effort.used_states())
     }
+}
+
+fn model_check(assessment: &Assessment, test_bed: &TestBed, attack: Attack, meter: &mut Meter) -> Checked {
+    let (properties, failed_premises) = (&assessment.open_properties(attack), &assessment.failed_premises());
+    let check = ModelCheck { test_bed, lock: &test_bed.design.lock, attack, properties, failed_premises };
+    if assessment.can_use_stand_in() { check.run_with_stand_in(meter) } else { check.run(meter) }
 }

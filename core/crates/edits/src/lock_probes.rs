@@ -61,12 +61,13 @@ impl Design {
         Lease::observe(&run, plan.holder_rules.first()?, source)
     }
 
-    /// In each probe, the rival is at work when the holder goes on after its lease.
+    /// In each probe, the rival is at work when the holder goes on: after its lease, or within its acquire.
     fn probes(&self) -> Vec<Scenario> {
         let (overrun, renews) = (self.tenths_of_lease(12), self.lock.has_watchdog(&self.scenario.lock.extra));
         let jump = FaultKind::ClockJump { machine: Machine::Client(RIVAL), by: overrun.0.cast_signed() };
         let mut faults = vec![
             (1, faults::crash(HOLDER, None), Milestone::AcquireExecuted),
+            (1, faults::pause(HOLDER, self.tenths_of_lease(3)), Milestone::AcquireExecuted),
             (1, faults::pause(HOLDER, overrun), Milestone::Acquired),
             (1, faults::pause(HOLDER, overrun), Milestone::ReleaseExecuted),
         ];

@@ -75,7 +75,7 @@ pub fn instruction(current: &Design, design: &Design, edit: &Edit) -> Text {
         }
         Edit::LookAgain if design.takes_lock() => tr!("check under the lock whether the job is done"),
         Edit::LookAgain => tr!("skip a job that is already done"),
-        Edit::MinimumHold => minimum_hold(current, design),
+        Edit::MinimumHold => join_with_and(minimum_hold(current, design)),
         Edit::RemoveClaim => tr!("stop claiming the job before the work"),
         Edit::Renewal(parameter) => tr!(
             "remove `{parameter}` so that the watchdog renews",
@@ -255,6 +255,7 @@ fn clauses(current: &Design, design: &Design, edits: &[Edit]) -> Vec<Text> {
     let has_both_keys = keys.count() == 2;
     let clauses = edits.iter().flat_map(|edit| match edit {
         Edit::RepairLock(repair) => patches(repair),
+        Edit::MinimumHold => minimum_hold(current, design),
         Edit::WriteKey if has_both_keys => vec![tr!("add idempotency keys")],
         Edit::CallKey if has_both_keys || edits.iter().any(|it| matches!(it, Edit::KeyFromData(_))) => Vec::new(),
         other => vec![instruction(current, design, other)],
@@ -286,7 +287,7 @@ fn patches(LockRepair { defects, lock }: &LockRepair) -> Vec<Text> {
     clauses
 }
 
-fn minimum_hold(current: &Design, design: &Design) -> Text {
+fn minimum_hold(current: &Design, design: &Design) -> Vec<Text> {
     let hold = design.minimum_hold().unwrap_or_default();
     let set = |setting, value| {
         tr!("set `{option}` to {ttl}", option = option(design, setting).unwrap_or(setting), ttl = value)
@@ -301,7 +302,7 @@ fn minimum_hold(current: &Design, design: &Design) -> Text {
         clauses.push(set(LockSpec::MIN_HOLD, hold));
         clauses.extend((design.ttl() != current.ttl()).then(|| set("ttl", design.ttl())));
     }
-    join_with_and(clauses)
+    clauses
 }
 
 fn short_lease(current: &Design, design: &Design) -> Text {

@@ -153,8 +153,11 @@ fn a_review_says_where_an_outdated_read_was_seen() {
     ] {
         let report = review(&text);
         answers += &format!("{}\n", report.diagnosis.summary.english());
-        let notes =
-            report.coverage.iter().chain(report.steps.iter().map(|step| &step.outcome)).map(|text| text.english());
+        let notes = report
+            .coverage
+            .iter()
+            .chain(report.remedies.iter().map(|remedy| &remedy.outcome))
+            .map(|text| text.english());
         answers.extend(notes.filter(|text| text.contains("outdated")).map(|text| format!("  {text}\n")));
     }
     expect![[r#"

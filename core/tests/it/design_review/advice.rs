@@ -120,11 +120,11 @@ fn a_search_that_is_cut_short_leaves_the_pass_standing_and_says_so() {
     let mut request =
         request(&design("read, 1s, atomic", &["lock.kind=none ; resource.kind=ledger"]), FailureMode::CrashHolding);
     for (states, coverage) in [
-        (0, "was cut short, even without a fault"),
-        (300, "but was cut short for a client crash."),
+        (0, "was cut short even without a fault"),
+        (300, "was cut short for a client crash."),
         (10_000, "is complete for two requests and one of the selected faults"),
     ] {
-        request.budget.states_per_fault = states;
+        request.budget = Budget::per_search(states);
         let report = review_design(&request).unwrap();
         assert!(report.passed());
         let said = report.coverage[0].english();
@@ -159,7 +159,7 @@ fn a_guard_does_not_hide_the_defect_of_a_users_own_lock() {
 fn the_printed_debit_has_its_condition() {
     let overdraft = Scenario::parse("overdraft", &file("overdraft")).unwrap();
     let report = review_design(&request(&overdraft, FailureMode::CommandDelete)).unwrap();
-    let update = report.steps[0].code.programs[0].diff.english();
+    let update = report.remedies[0].code.programs[0].diff.english();
     assert!(update.contains("value - :amount WHERE id = :id AND value >= :amount"), "{update}");
 }
 

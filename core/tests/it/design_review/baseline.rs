@@ -3,7 +3,7 @@
 use locklab_core::api::{Job, RunSpec, StopReason, run_job};
 use locklab_core::compare::FailureMode;
 use locklab_core::design_review::Change::{self, Better, BetterAndWorse, Same, Worse};
-use locklab_core::design_review::{BaselineJob, BaselineReport, BaselineRequest, Condition};
+use locklab_core::design_review::{BaselineJob, BaselineReport, BaselineRequest, Budget, Condition};
 use locklab_core::scenario::Scenario;
 
 use crate::design_review::search::design;
@@ -17,8 +17,13 @@ const WAIT: &str = "wait=100ms";
 const PAUSE: &str = "fault=[{pause='A',at='A.read',for='7s'}]";
 
 fn job(old: &Scenario, new: &Scenario, only: &[Condition]) -> BaselineJob {
-    BaselineJob::new(&BaselineRequest { specs: [old, new].map(RunSpec::from), only: only.to_vec(), has_review: false })
-        .unwrap()
+    BaselineJob::new(&BaselineRequest {
+        specs: [old, new].map(RunSpec::from),
+        only: only.to_vec(),
+        has_review: false,
+        budget: Budget::default(),
+    })
+    .unwrap()
 }
 
 pub(super) fn compare(old: &Scenario, new: &Scenario, only: &[Condition]) -> BaselineReport {

@@ -23,8 +23,7 @@ fn is_harmed_without_fault(scenario: &Scenario) -> bool {
 }
 
 fn report(scenario: &Scenario) -> DesignReport {
-    let (only, budget) =
-        (vec![FailureMode::CommandDelete.into()], Budget { states_per_fault: 300, ..Budget::default() });
+    let (only, budget) = (vec![FailureMode::CommandDelete.into()], Budget::per_search(300));
     review_design(&DesignRequest { only, budget, ..DesignRequest::new(RunSpec::from(scenario)) }).unwrap()
 }
 

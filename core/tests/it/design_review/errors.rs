@@ -9,14 +9,14 @@ use locklab_core::edits::fix::{Problem, TrialRun, find_for_run};
 use locklab_core::scenario::library;
 
 use super::one_verdict::{input, review_under, scope, with};
-use super::search::{design, offered_edits, system};
+use super::search::{design, edits, offered_edits, system};
 
 fn verdict(source: ScenarioSource, settings: &[&str]) -> RunVerdict {
     api::run(&with(source, settings)).unwrap().verdict().unwrap()
 }
 
 fn advice(review: &DesignReport) -> (Verdict, Vec<&str>) {
-    (review.diagnosis.verdict, review.steps.iter().flat_map(|step| &step.edits).map(String::as_str).collect())
+    (review.diagnosis.verdict, edits(review).iter().map(String::as_str).collect())
 }
 
 #[test]
@@ -114,8 +114,8 @@ fn a_lock_in_the_database_is_taken_before_a_transaction_that_has_a_snapshot() {
 fn clients_that_all_went_on_during_an_outage_are_told_to_stop() {
     let design = system(&library::find("application/go-on-when-redis-is-down").unwrap().scenario());
     let run = TrialRun::new(&design, &design.scenario).unwrap();
-    let advice = find_for_run(&design, &run, Problem::of_run(&run).unwrap(), None);
-    assert_eq!(advice.fix.unwrap().design.edit_ids(), ["no-on_acquire_error"]);
+    let advice = find_for_run(&design, &run, Problem::of_run(&run).unwrap());
+    assert_eq!(advice.tested.unwrap().fix.design.edit_ids(), ["no-on_acquire_error"]);
 }
 
 #[test]
@@ -123,7 +123,7 @@ fn an_unlock_that_an_error_skips_moves_into_finally() {
     let spec = RunSpec::from(&design("lock, read, 1s, write, unlock on=success", &["lock.kind=watchdog"]));
     let review = review_under(FailureMode::Error, spec);
     assert_eq!((advice(&review), review.advised_verdict), ((Verdict::AtRisk, vec!["unlock"]), Verdict::Safe));
-    let diff = review.steps[0].code.programs[0].diff.english();
+    let diff = review.remedies[0].code.programs[0].diff.english();
     assert!(diff.contains("+ try:") && diff.contains("+ finally: unlock"), "{diff}");
 }
 

@@ -63,7 +63,7 @@ const FAULTS_OF_THE_LOCK: [&str; 5] = [
 ];
 
 fn can_lose_lock(scenario: &Scenario) -> bool {
-    TestBed::new(system(scenario)).unwrap().withstands_failure_of_lock(300_000, &[], &mut |_| false)
+    TestBed::new(system(scenario)).unwrap().withstands_failure_of_lock(300_000)
 }
 
 fn report(scenario: &Scenario) -> DesignReport {
@@ -169,10 +169,10 @@ const CONSUMERS: [&str; 2] =
 /// The states for each fault that are too few for a stand-in, so that a review searches with the real lock.
 const TOO_FEW_FOR_A_STAND_IN: usize = 2_000;
 
-fn harms(scenario: &Scenario, only: &[FailureMode], states_per_fault: usize) -> BTreeSet<Harm> {
+fn harms(scenario: &Scenario, only: &[FailureMode], states: usize) -> BTreeSet<Harm> {
     let request = DesignRequest {
         only: only.iter().map(|mode| (*mode).into()).collect(),
-        budget: Budget { states_per_fault, ..Budget::default() },
+        budget: Budget::per_search(states),
         ..DesignRequest::new(RunSpec::from(scenario))
     };
     review_design(&request).unwrap().current().cells.iter().flat_map(|cell| cell.harms.clone()).collect()
@@ -209,7 +209,7 @@ fn a_job_gets_the_same_verdict_with_the_stand_in_as_with_its_real_lock() {
     for (wait, redelivery) in [("0s", "4s"), ("0s", "10s"), ("3s", "2s"), ("10s", "4s")] {
         let design = consumer(CONSUMERS[1], wait, redelivery);
         let test_bed = TestBed::new(system(&design)).unwrap();
-        assert!(!test_bed.withstands_failure_of_lock(TOO_FEW_FOR_A_STAND_IN, &[], &mut |_| false));
+        assert!(!test_bed.withstands_failure_of_lock(TOO_FEW_FOR_A_STAND_IN));
         let [real, stand_in] = [TOO_FEW_FOR_A_STAND_IN, 300_000].map(|states| harms(&design, &[], states));
         assert_eq!(real, stand_in, "{}", design.to_toml());
         outcomes.insert(real.is_empty());

@@ -12,6 +12,7 @@ mod own_system;
 mod progress;
 
 mod relations;
+mod remedies;
 mod report;
 mod rules;
 pub mod search;

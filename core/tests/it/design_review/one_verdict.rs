@@ -33,7 +33,7 @@ pub(super) fn headline(spec: &RunSpec) -> (String, String) {
 
 /// Reviews a design under one failure mode, with a small search.
 pub(super) fn review_under(mode: FailureMode, spec: RunSpec) -> DesignReport {
-    let budget = Budget { states_per_fault: 2_000, ..Budget::default() };
+    let budget = Budget::per_search(2_000);
     review_design(&DesignRequest { only: vec![mode.into()], budget, ..DesignRequest::new(spec) }).unwrap()
 }
 

@@ -88,11 +88,11 @@ fn a_message_that_another_worker_does_later_is_no_repeat() {
 fn a_message_that_is_lost_to_a_rejection_or_to_an_endless_wait_gets_that_cause() {
     let rejected = ["on_write_rejected=stop", "redeliver_after=30s", "resource.idempotency_key=true"];
     let review = review_under(FailureMode::Pause, with(input!("ignored-row-count"), &rejected));
-    assert_eq!(review.steps[0].edits, ["retry"]);
+    assert_eq!(review.remedies[0].edits, ["retry"]);
     let unanswered = ["wait=forever", "fault=[{ drop = 'request', at = 'A-1.write-sent' }]"];
     let review = review_under(FailureMode::Evict, with(input!("try-lock-consumer"), &unanswered));
     assert!(review.diagnosis.example.unwrap().story.english().contains("has no timeout"));
-    assert_eq!(review.steps[0].edits, ["timeout"]);
+    assert_eq!(review.remedies[0].edits, ["timeout"]);
 }
 
 #[test]
@@ -121,7 +121,7 @@ fn a_request_that_ignores_a_rejection_has_lost_its_update() {
         assert_eq!(verdict(input!("ignored-row-count"), &[pause, setting]), RunVerdict::NoDamage, "{setting}");
     }
     let review = review_under(FailureMode::Pause, RunSpec::new(input!("ignored-row-count")));
-    assert_eq!((review.diagnosis.verdict, &review.steps[0].edits[..]), (Verdict::AtRisk, &["retry".to_owned()][..]));
+    assert_eq!((review.diagnosis.verdict, &review.remedies[0].edits[..]), (Verdict::AtRisk, &["retry".to_owned()][..]));
 }
 
 #[test]
@@ -222,7 +222,7 @@ fn one_stated_fault_without_an_effect_leaves_a_design_unjudged() {
 #[ignore = "slow; run by cargo xtask test slow"]
 fn a_search_for_lost_work_that_is_cut_short_is_named() {
     let spec = with(input!("queued-deposits"), &["lock.kind=redlock", "ttl=5s"]);
-    let budget = Budget { states_per_fault: 5_000, ..Budget::default() };
+    let budget = Budget::per_search(5_000);
     let only = vec![FailureMode::CrashHolding.into()];
     let review = review_design(&DesignRequest { only, budget, ..DesignRequest::new(spec) }).unwrap();
     assert_eq!(review.diagnosis.verdict, Verdict::Safe);

@@ -2,7 +2,7 @@
 
 use locklab_core::api::{Interim, Job, RunSpec};
 use locklab_core::compare::FailureMode;
-use locklab_core::design_review::{DesignJob, DesignReport, DesignRequest};
+use locklab_core::design_review::{Budget, DesignJob, DesignReport, DesignRequest};
 use locklab_core::scenario::Scenario;
 
 use crate::design_review::designs::scenario;
@@ -19,7 +19,7 @@ impl Watched {
     /// Runs a review, and checks that each task moves the bar forward without filling it.
     fn new(scenario: &Scenario, only: FailureMode) -> Watched {
         let mut request = DesignRequest { only: vec![only.into()], ..DesignRequest::new(RunSpec::from(scenario)) };
-        request.budget.states_per_fault = 600;
+        request.budget = Budget::per_search(600);
         let mut job = DesignJob::new(&request).unwrap();
         let (mut frames, mut done, total) = (Vec::new(), 0, job.total_work().unwrap());
         loop {

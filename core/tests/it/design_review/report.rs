@@ -2,7 +2,7 @@
 
 use locklab_core::api::{RunSpec, ScenarioSource};
 use locklab_core::compare::FailureMode;
-use locklab_core::design_review::{DesignRequest, review_design};
+use locklab_core::design_review::{Budget, DesignRequest, review_design};
 
 use crate::design_review::designs::scenario;
 use crate::design_review::search::text;
@@ -11,7 +11,7 @@ use crate::design_review::search::text;
 fn screen(settings: &str, mode: FailureMode) -> String {
     let source = ScenarioSource::new("design", &scenario(settings).to_toml());
     let mut request = DesignRequest { only: vec![mode.into()], ..DesignRequest::new(RunSpec::new(source)) };
-    request.budget.states_per_fault = 0;
+    request.budget = Budget::per_search(0);
     text(&review_design(&request).unwrap())
 }
 
@@ -32,7 +32,7 @@ fn a_review_starts_from_the_users_numbers_and_has_a_round_example() {
             "At risk: it works with your pauses of 5 s",
             "28 s",
             "paused for 40 s",
-            "If that risk matters: add a version check",
+            "Add a version check",
             "It is then safe",
             "Tested with",
         ],
@@ -74,5 +74,5 @@ fn a_lock_whose_unlock_commits_is_not_told_to_commit_earlier() {
 #[test]
 fn an_example_says_which_amount_is_not_the_files() {
     let report = screen("resource.kind=stock ; resource.initial=50", FailureMode::CommandDelete);
-    assert_says_in_order(&report, &["With 1 left in the stock", "If that risk matters"]);
+    assert_says_in_order(&report, &["With 1 left in the stock", "Remedies, each tested"]);
 }

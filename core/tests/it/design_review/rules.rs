@@ -4,16 +4,16 @@ use expect_test::expect;
 use locklab_core::api::{RunSpec, ScenarioSource};
 use locklab_core::checker::{Property, check};
 use locklab_core::compare::FailureMode::{self, CommandDelete, CrashHolding, Pause};
-use locklab_core::design_review::{DesignReport, DesignRequest, review_design};
+use locklab_core::design_review::{Budget, DesignReport, DesignRequest, review_design};
 use locklab_core::scenario::Scenario;
 use locklab_core::time::Span;
 
-use crate::design_review::search::{design, file, steps, system};
+use crate::design_review::search::{design, file, remedies, system};
 
 fn review(text: &str, mode: FailureMode) -> DesignReport {
     let spec = RunSpec::new(ScenarioSource::new("design", text));
     let mut request = DesignRequest { only: vec![mode.into()], ..DesignRequest::new(spec) };
-    request.budget.states_per_fault = 0;
+    request.budget = Budget::per_search(0);
     review_design(&request).unwrap()
 }
 
@@ -52,7 +52,7 @@ fn work_that_an_added_fault_leaves_unfinished_is_a_risk() {
 #[ignore = "slow; run by cargo xtask test slow"]
 fn one_bug_gets_one_edit_and_the_rest_is_the_second_step() {
     let report = review(&design("read, lock, 1s, write, unlock", &["lock.kind=set-nx-ex"]).to_toml(), Pause);
-    assert_eq!(steps(&report), "read-inside, version");
+    assert!(remedies(&report).starts_with("read-inside, version"), "{}", remedies(&report));
 }
 
 #[test]
@@ -169,7 +169,7 @@ fn the_fix_is_for_the_harm_in_the_file() {
     let job = "title = 'job'\nlock = { kind = 'setnx-del', wait = '0s' }\nresource.kind = 'job'
         client = [{ name = 'A', steps = ['lock', '15s', 'call', 'unlock'], every = '1m', runs = 3 }]
         fault = [{ crash = 'A', at = '1s', restart_after = '2s' }]";
-    let summary = review(job, CrashHolding).steps.remove(0).summary;
+    let summary = review(job, CrashHolding).unlisted.unwrap();
     assert!(summary.english().contains("the key and its TTL"), "{}", summary.english());
 }
 

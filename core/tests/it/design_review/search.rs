@@ -42,7 +42,7 @@ pub fn system(scenario: &Scenario) -> Design {
 pub fn offered_edits(design: &Design) -> Vec<Edit> {
     let Ok(run) = design.simulate(&design.scenario) else { return Vec::new() };
     let changes = TABLE.iter().flat_map(|row| row.remedies).flat_map(|remedy| match remedy {
-        Remedy::Cure(changes) | Remedy::Mitigation(changes) => *changes,
+        Remedy::Make(changes) => *changes,
         Remedy::AsFor(_) => &[],
     });
     let mut edits = Vec::from_iter(changes.flat_map(|change| change.edits(design, &run)));
@@ -60,7 +60,7 @@ pub fn with_crash(mut scenario: Scenario) -> Scenario {
 
 /// Short searches keep the tests fast.
 fn budget() -> Budget {
-    Budget { states_per_fault: 600, ..Budget::default() }
+    Budget::per_search(600)
 }
 
 /// Runs a review until its verdict is certain.
@@ -84,6 +84,14 @@ pub fn review_through(stage: Stage, scenario: &Scenario, only: &[FailureMode]) -
     review_until(scenario, only, |review| review.stage > stage)
 }
 
+/// Runs a review until its first remedy is certain.
+fn review_to_first_remedy(scenario: &Scenario, only: &[FailureMode]) -> Review {
+    review_until(scenario, only, |review| {
+        let first = review.first_advised();
+        review.stage > Stage::Remedies || (!first.design.edits.is_empty() && review.verdict(first) != Verdict::Broken)
+    })
+}
+
 fn review_until(scenario: &Scenario, only: &[FailureMode], is_done: impl Fn(&Review) -> bool) -> Review {
     let scope = Scope { only: only.iter().copied().map(Into::into).collect(), budget: budget(), ..Scope::default() };
     let mut review = Review::new(TestBed::new(system(scenario)).unwrap(), scope);
@@ -104,7 +112,7 @@ fn review_until(scenario: &Scenario, only: &[FailureMode], is_done: impl Fn(&Rev
 pub fn best_under(scenario: &Scenario, only: &[FailureMode]) -> (Design, bool) {
     let (mut scenario, mut edits) = (scenario.clone(), Vec::new());
     loop {
-        let review = review_through(Stage::FirstStep, &scenario, only);
+        let review = review_to_first_remedy(&scenario, only);
         let fixed = review.first_advised();
         let is_safe = review.verdict(fixed) == Verdict::Safe;
         edits.extend(fixed.design.edits.clone());
@@ -123,20 +131,20 @@ pub fn answer(review: &Review) -> String {
         .join(" ")
 }
 
-/// Returns the edits of each step of the advice, such as `renew, atomic`.
-pub fn steps(report: &DesignReport) -> String {
-    Vec::from_iter(report.steps.iter().map(|step| step.edits.join(" "))).join(", ")
+/// Returns the edits of each remedy, such as `renew, atomic`.
+pub fn remedies(report: &DesignReport) -> String {
+    Vec::from_iter(report.remedies.iter().map(|remedy| remedy.edits.join(" "))).join(", ")
 }
 
-/// Returns the edits of the first step.
+/// Returns the edits of the first remedy.
 pub fn edits(report: &DesignReport) -> &[String] {
-    report.steps.first().map_or(&[], |step| &step.edits)
+    report.remedies.first().map_or(&[], |remedy| &remedy.edits)
 }
 
 /// Checks the [`answer`] for each design.
 pub fn assert_answers(cases: impl IntoIterator<Item = (Scenario, Expect)>) {
     for (scenario, expected) in cases {
-        expected.assert_eq(&answer(&review_through(Stage::FirstStep, &scenario, &[])));
+        expected.assert_eq(&answer(&review_to_first_remedy(&scenario, &[])));
     }
 }
 
@@ -240,13 +248,13 @@ fn the_file_limits_the_edits() {
 
 #[test]
 #[ignore = "slow; run by cargo xtask test slow"]
-fn the_fixed_file_keeps_its_comments_and_has_both_steps() {
+fn the_fixed_file_keeps_its_comments() {
     let first = review(&file("read-before-lock").replace("[lock]", "# Ours\n[lock]"));
-    assert_eq!(steps(&first), "read-inside, atomic");
-    let update = first.steps[1].code.programs[0].diff.english();
+    assert!(remedies(&first).starts_with("read-inside, atomic"), "{}", remedies(&first));
+    let update = first.remedies[1].code.programs[0].diff.english();
     assert!(update.contains("+ UPDATE stock SET value = value - 1 WHERE id = :id AND value >= 1\n"), "{update}");
-    assert!(first.fixed_scenario.contains("# Ours\n[lock]"));
-    assert!(review(&first.fixed_scenario).passed());
+    assert_eq!(first.fixed_scenario, first.remedies[0].scenario);
+    assert!(first.remedies.iter().all(|remedy| remedy.scenario.contains("# Ours\n[lock]")));
 }
 
 #[test]

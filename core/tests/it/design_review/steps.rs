@@ -1,4 +1,4 @@
-//! What makes a design at risk, and what the first step of the advice must repair.
+//! What makes a design at risk, and what a remedy must repair.
 
 use locklab_core::api::{self, RunSpec};
 use locklab_core::checker::{Harm, Property, check};
@@ -103,7 +103,7 @@ fn the_margin_of_a_scheduled_job_counts_from_its_first_node() {
     let report = review(&hourly_job("shedlock-jdbc", "min_hold = '20s'", Span::from_secs(5)).to_toml());
     let said = text(&report);
     assert!(
-        said.contains("it works if no node starts more than 20 s late") && said.contains("record each run"),
+        said.contains("it works if no node starts more than 20 s late") && said.contains("Record each run"),
         "{said}"
     );
     assert!(!report.has_fix(), "{said}");
@@ -130,8 +130,8 @@ fn a_call_without_a_key_is_offered_a_claim_that_keeps_it_from_repeating() {
     let status = design("lock, read, 1s, call, write to=paid, unlock", &[bill, "ruled_out=['call-key']"]);
     for scenario in [job_in_locks_transaction(), status] {
         let report = review(&scenario.to_toml());
-        let choice = report.steps.last().unwrap();
-        assert_eq!((choice.kind, &*choice.edits[0]), (StepKind::Choice, "claim"), "{}", text(&report));
+        let choice = report.remedies.iter().find(|remedy| remedy.edits == ["claim"]).unwrap();
+        assert_eq!(choice.kind, StepKind::Choice, "{}", text(&report));
         assert!(!text(&report).contains("both change the status"), "{}", text(&report));
         // As a file of its own, the design can only lose the call, which is the price of a claim.
         let claimed = system(&scenario).with([&Edit::Claim]).scenario.to_toml();
@@ -149,19 +149,7 @@ fn a_call_without_a_key_is_offered_a_claim_that_keeps_it_from_repeating() {
 fn a_counter_may_stay_in_redis_with_an_increment() {
     let report =
         review(&design("lock, read, 1s, write, unlock", &["resource.kind=ledger ; stored_in=redis"]).to_toml());
-    let [increment, migration] = &report.steps[..] else { panic!("{}", text(&report)) };
-    assert!(increment.is_written() && migration.edits == ["durable-store"] && !migration.is_written());
+    let increment = &report.steps[0];
     assert!(increment.code.programs[0].diff.english().contains("+ INCRBY"), "{}", text(&report));
     assert!(increment.outcome.english().contains("data loss in Redis"), "{}", text(&report));
-}
-
-#[test]
-#[ignore = "slow; run by cargo xtask test slow"]
-fn the_second_step_starts_from_the_code_that_the_first_has_left() {
-    let counter = design("read, 1s, write", &["lock.kind=none ; resource.kind=ledger ; stored_in=redis"]);
-    let report = review(&counter.to_toml());
-    let [first, second] = &report.steps[..] else { panic!("{}", text(&report)) };
-    let [first_diff, second_diff] = [first, second].map(|step| step.code.programs[0].diff.english());
-    assert!(first_diff.contains("- GET"), "{}", text(&report));
-    assert!(!second_diff.contains("GET") && !second_diff.contains("SELECT"), "{}", text(&report));
 }

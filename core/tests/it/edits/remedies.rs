@@ -120,8 +120,8 @@ fn each_row_has_a_run_that_gets_its_first_remedy() {
             continue;
         };
         let titles = |changes: &[Change]| Vec::from_iter(changes.iter().map(|change| change.title));
-        let first = problem.remedies(&design).first().map(|(changes, _)| titles(changes));
-        let fix = find_for_run(&design, &run, problem, None).fix;
+        let first = problem.remedies(&design).first().map(|changes| titles(changes));
+        let fix = find_for_run(&design, &run, problem).tested.map(|tested| tested.fix);
         let result = api::run(&RunSpec::from(&scenario)).unwrap();
         let printed = result.checked().unwrap().fix.get().map(|fix| fix.edits.clone()).unwrap_or_default();
         let edits = fix.as_ref().map(|fix| fix.design.edit_ids()).unwrap_or_default();

@@ -247,13 +247,13 @@ fn an_exchange_of_steps_is_no_fix_for_a_crash_between_them() {
 }
 
 #[test]
-fn a_crashed_cron_gets_a_short_renewed_lease() {
+fn a_crashed_cron_gets_a_lease_that_ends_before_its_next_run() {
     let cron = "
         title = 'Cron'
         resource = { kind = 'job', duplicate = 'wastes-work' }
         client = [{ name = 'A', count = 2, work = '20s', skip_if_done = true, every = '1m', runs = 2 }]
         fault = [{ crash = 'A-1', at = '1s' }]";
-    for (lock, edit) in [("kind = 'redis-py-no-ttl'", "renew"), ("kind = 'redisson', lease = '2h'", "short-lease")] {
+    for (lock, edit) in [("kind = 'redis-py-no-ttl'", "ttl=40s"), ("kind = 'redisson', lease = '2h'", "short-lease")] {
         assert!(edits(&format!("lock = {{ {lock}, wait = '0s' }}{cron}")).contains(edit), "{lock}");
     }
 }

@@ -422,7 +422,7 @@ fn a_request_that_outlives_its_client_is_not_called_delayed() {
     expect![[r#"
         Work repeated: the job was done twice
         A-1 did the job, but it was not recorded, because A-1 crashed.
-        Give the job an idempotency key. The same run then does no damage. The third party must accept such a key, and mail does not."#]]
+        Give the job an idempotency key, if the provider accepts such a key. The same run then does no damage. A provider may replay a failure, such as a declined card, and forget the key, as Stripe may after a day."#]]
     .assert_eq(&answer(text));
 }
 

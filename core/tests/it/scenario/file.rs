@@ -96,7 +96,7 @@ fn all_errors_are_reported_with_locations() {
            |            ^^^^^^^
            |
            = hint: did you mean "acquired"?
-           = allowed: acquired, started, renewed, read, called, worked and 29 others"#]].assert_eq(&errors.to_string());
+           = allowed: acquired, started, renewed, read, called, worked and 30 others"#]].assert_eq(&errors.to_string());
 }
 
 #[test]

@@ -63,7 +63,7 @@ fn wait_reaches_a_client_that_has_its_own() {
 /// The description of a system needs no test, so the review gets no budget.
 fn untested_review(text: &str) -> DesignReport {
     let request = DesignRequest::new(RunSpec::new(ScenarioSource::new("defaults", text)));
-    review_design(&DesignRequest { budget: Budget { runs: 0, states: 0, states_per_fault: 0 }, ..request }).unwrap()
+    review_design(&DesignRequest { budget: Budget { runs: 0, ..Budget::default() }, ..request }).unwrap()
 }
 
 fn understood(report: &DesignReport) -> String {

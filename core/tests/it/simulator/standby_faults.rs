@@ -29,7 +29,7 @@ fn run(text: &str) {
 
 /// Writes the report of a review that ends after this many runs. It may decline a file, as when nothing is updated.
 fn review(text: &str, runs: u64) {
-    let budget = Budget { runs, states: 2_000, states_per_fault: 100 };
+    let budget = Budget { runs, ..Budget::per_search(100) };
     let request =
         DesignRequest { only: vec![FailureMode::CrashHolding.into()], budget, ..DesignRequest::new(spec(text)) };
     if let Ok(review) = review_design(&request) {

@@ -18,7 +18,9 @@ use crate::expected::Expected;
 use crate::job::check_faults;
 use crate::order::{Grade, SLOW_WORK, Side, Standing, Tested, has_same_faults};
 use crate::review::Rigor;
-use crate::{Condition, DesignJob, DesignReport, DesignRequest, Review, Scope, Stage, Task, TaskResult, TestBed};
+use crate::{
+    Budget, Condition, DesignJob, DesignReport, DesignRequest, Review, Scope, Stage, Task, TaskResult, TestBed,
+};
 
 /// Two versions of a design.
 #[derive(Clone, Debug)]
@@ -29,6 +31,8 @@ pub struct BaselineRequest {
     pub only: Vec<Condition>,
     /// Whether the report is to end with a review of the new design. That does not affect the comparison.
     pub has_review: bool,
+    /// The most work to do for each design.
+    pub budget: Budget,
 }
 
 /// The tests of both designs, in progress. Its unit of work is one run.
@@ -69,7 +73,7 @@ impl BaselineJob {
         let mut selected = request.only.clone();
         selected.retain(|condition| *condition != SLOW_WORK);
         check_faults(&selected, &designs.each_ref().map(Condition::all).concat())?;
-        let [old, new] = [0, 1].map(|index| Reviews::new(&designs, index, &request.only));
+        let [old, new] = [0, 1].map(|index| Reviews::new(&designs, index, request));
         Ok(BaselineJob { sides: [old?, new?], remains: None, request: request.clone(), stopped: None })
     }
 
@@ -86,7 +90,7 @@ impl BaselineJob {
         Standing::of(side).grade().filter(|grade| *grade != Grade::Safe && self.request.has_review)?;
         let design = side.decisive().assessment.design.clone();
         let only = self.request.only.clone();
-        Some(Review::new(TestBed::new(design).ok()?, Scope { only, ..Scope::default() }))
+        Some(Review::new(TestBed::new(design).ok()?, Scope { only, budget: self.request.budget, ..Scope::default() }))
     }
 }
 
@@ -101,7 +105,11 @@ impl Reviews {
         }
     }
 
-    fn new(designs: &[Design; 2], index: usize, only: &[Condition]) -> Result<Reviews, Error> {
+    fn new(
+        designs: &[Design; 2],
+        index: usize,
+        BaselineRequest { only, budget, .. }: &BaselineRequest,
+    ) -> Result<Reviews, Error> {
         let (design, other) = (&designs[index], &designs[1 - index]);
         let is_stated = |is_in: fn(&Expected) -> bool| designs.iter().any(|it| is_in(&Expected(&it.scenario)));
         let is_selected = |condition: &Condition| match condition.mode() {
@@ -116,7 +124,7 @@ impl Reviews {
             Ok::<_, Error>(Review::of_conditions(
                 test_bed,
                 conditions.iter().copied().filter(is_selected),
-                /* is_detailed */ true,
+                Scope { is_detailed: true, budget: *budget, ..Scope::default() },
             ))
         };
         let slow = Adjustment::of(FailureMode::LongWork, designs).0.apply(design).ok();

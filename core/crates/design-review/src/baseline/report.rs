@@ -98,7 +98,7 @@ impl BaselineReport {
             |row: &BaselineRow| [&row.before, &row.after].map(|it| (!it.harms.is_empty()).then(|| it.text.clone()));
         let (first, without_fault) = (rows[0].condition.clone(), texts(&rows[0]));
         rows.retain(|row| texts(row) != [None, None] && (row.condition == first || texts(row) != without_fault));
-        let is_cut_short = sides.iter().any(|side| !side.own.assessment.cut_short.is_empty());
+        let is_cut_short = sides.iter().any(|side| !side.own.assessment.cut_short().is_empty());
         let scope = [
             Some(tr!("Tested with one fault at a time.")),
             (n > 0)

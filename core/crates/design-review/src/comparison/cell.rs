@@ -13,7 +13,10 @@ use super::threshold::threshold;
 use crate::adjustment::Adjustment;
 use crate::report::{checked_run, replay_code};
 use crate::review::Rigor;
-use crate::{Assessment, Condition, ConditionResult, Review, TestBed, Trial};
+use crate::{Assessment, Budget, Condition, ConditionResult, Review, Scope, TestBed, Trial};
+
+/// The cells of a row share no budget, because each would then depend on the columns beside it.
+const STATES_PER_CELL: usize = 20_000;
 
 /// The finished tests of an adjusted design.
 pub(super) struct Tests<'a> {
@@ -42,7 +45,9 @@ impl<'a> Tests<'a> {
             if !request.is_standard() && conditions.contains(&servers) && !conditions.contains(&clients) {
                 conditions.push(clients);
             }
-            let mut review = Review::of_conditions(test_bed, conditions, request.is_detailed);
+            let budget = Budget::per_search(STATES_PER_CELL);
+            let scope = Scope { is_detailed: request.is_detailed, budget, ..Scope::default() };
+            let mut review = Review::of_conditions(test_bed, conditions, scope);
             test(&mut review, if request.is_standard() { Rigor::Runs } else { Rigor::SearchWithoutFaults }, is_stopped);
             if !request.is_standard() && deserves_search(review.current(), is_stopped) {
                 test(&mut review, Rigor::SearchAll, is_stopped);
@@ -94,7 +99,7 @@ impl<'a> Tests<'a> {
                 .filter(|_| !self.omits_replay_codes)
                 .and_then(|trial| replay_code(&assessment.design, &trial)),
             explanation: run.map(|run| run.explanation.texts()).unwrap_or_default(),
-            is_search_cut_short: assessment.cut_short.contains(&condition),
+            is_search_cut_short: assessment.cut_short().contains(&condition),
         }
     }
 

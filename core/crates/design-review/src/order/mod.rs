@@ -132,8 +132,8 @@ impl<'a> Order<'a> {
             false => tr!("it was safe only if {clause}", clause),
         });
         let first = || match (&rows.first()?.cause, is_new) {
-            (cause, true) => Some(tr!("{cause} now has a worse result", cause)),
-            (cause, false) => Some(tr!("{cause} now has a better result", cause)),
+            (cause, true) => Some(tr!("{cause} now does more harm", cause)),
+            (cause, false) => Some(tr!("{cause} now does less harm", cause)),
         };
         proviso.or_else(|| rows.iter().find_map(|row| self.clause(row, index))).or_else(first)
     }

@@ -1,6 +1,7 @@
 //! Says what the tests of a design covered.
 
 use locklab_compare::FailureMode;
+use locklab_edits::wording::join_with_and;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::Topology;
 use locklab_scenario::{Persistence, StatedKeys};
@@ -46,25 +47,30 @@ pub(super) fn scope(review: &Review) -> Vec<Text> {
     sentences
 }
 
-/// Says for which faults the search of any reported design was cut short, and of which if it is not all of them.
+/// Says which designs had a search cut short, and how to go further. For the current one, it names the faults.
 fn searches_cut_short(review: &Review) -> Option<Text> {
-    let designs = Vec::from_iter(review.reported().into_iter().map(|id| &review.assessments[id]));
-    let conditions = Vec::from_iter(designs.iter().flat_map(|assessment| assessment.cut_short.iter().copied()));
-    let assessment = designs.iter().rfind(|assessment| !assessment.cut_short.is_empty())?;
-    let text = cut_short(review, assessment, &conditions)?;
-    Some(match (review.current().cut_short.is_empty(), designs[1..].iter().any(|it| !it.cut_short.is_empty())) {
-        (true, _) => tr!("{text} That is for the design with a remedy.", text),
-        (false, false) if designs.len() > 1 => tr!("{text} That is for your design as it is.", text),
-        (false, _) => text,
+    let designs = review.reported().into_iter().map(|id| &review.assessments[id]).enumerate();
+    let designs = Vec::from_iter(designs.filter(|(_, assessment)| !assessment.unfinished.is_empty()));
+    let unfinished = Vec::from_iter(designs.iter().flat_map(|(_, assessment)| &assessment.unfinished));
+    let conditions = Vec::from_iter(unfinished.iter().map(|(attack, _)| attack.condition()));
+    let subjects = designs.iter().map(|(number, _)| match *number as u64 {
+        0 => tr!("your design"),
+        number => tr!("remedy {number}", number),
+    });
+    let subjects = join_with_and(subjects.collect());
+    let mut clause = tr!("The search of {subjects} was cut short", subjects);
+    if let (0, current) = designs.first()? {
+        clause = tr!("{clause} {faults}", clause, faults = names(review, current, &conditions));
+    }
+    Some(match unfinished.iter().any(|(_, limit)| limit.is_some()) {
+        true => tr!("{clause}, because its budget ran out, which `--max-states` raises.", clause),
+        false => tr!("{result}.", result = clause),
     })
 }
 
-fn cut_short(review: &Review, assessment: &Assessment, conditions: &[Condition]) -> Option<Text> {
-    if conditions.contains(&Condition::NoFault) {
-        return Some(tr!("The model checker's search was cut short, even without a fault."));
-    }
-    let (bounds, faults) = (bounds(review, assessment)?, names(review, assessment, conditions));
-    Some(tr!("The model checker's search covered {bounds}, but was cut short for {faults}.", bounds, faults))
+fn cut_short(review: &Review, assessment: &Assessment) -> Option<Text> {
+    let (bounds, faults) = (bounds(review, assessment)?, names(review, assessment, &assessment.cut_short()));
+    Some(tr!("The model checker's search was for {bounds}. It was cut short {faults}.", bounds, faults))
 }
 
 fn bounds(review: &Review, Assessment { design, .. }: &Assessment) -> Option<Text> {
@@ -100,7 +106,7 @@ fn longer_retry(assessment: &Assessment) -> Option<Text> {
 /// States the bounds of the search, and where it was cut short. It names the design if only one had that happen.
 pub(super) fn coverage(review: &Review, assessment: &Assessment) -> Option<Text> {
     let (text, current) = (search_bounds(review, assessment)?, review.current());
-    Some(if current.cut_short.is_empty() || !review.advised().cut_short.is_empty() {
+    Some(if current.cut_short().is_empty() || !review.advised().cut_short().is_empty() {
         text
     } else if std::ptr::eq(assessment, current) {
         tr!("{text} That is for your design as it is.", text)
@@ -114,8 +120,8 @@ fn search_bounds(review: &Review, assessment: &Assessment) -> Option<Text> {
     if assessment.finding(Condition::NoFault).is_none_or(ConditionResult::has_damage) {
         return None;
     }
-    if !assessment.cut_short.is_empty() {
-        return cut_short(review, assessment, &assessment.cut_short);
+    if !assessment.cut_short().is_empty() {
+        return cut_short(review, assessment);
     }
     // Each fault may be one that does damage anyway, or that only the ordinary runs can inject.
     let test_bed = assessment.runnable()?;
@@ -159,12 +165,16 @@ fn skipped_selection(review: &Review) -> Option<Text> {
         .then(|| tr!("Of the selected faults, these do not apply to your design: {names}.", names))
 }
 
-/// Names each of some conditions once, in the order of the review.
+/// Names some conditions after "cut short", in the order of the review.
 fn names(review: &Review, assessment: &Assessment, conditions: &[Condition]) -> Text {
+    if conditions.contains(&Condition::NoFault) {
+        return tr!("even without a fault");
+    }
     let named = review.conditions.iter().copied().filter(|condition| conditions.contains(condition));
     let (own, modes): (Vec<_>, Vec<_>) = named.partition(|condition| condition.is_expected());
     let own = (!own.is_empty()).then(|| tr!("the faults in your file"));
-    join_with_or(own.into_iter().chain(mode_names(&modes, &assessment.design)).collect())
+    let faults = join_with_or(own.into_iter().chain(mode_names(&modes, &assessment.design)).collect());
+    tr!("for {faults}", faults)
 }
 
 /// Says that failovers were not limited to the file's `lag`, if it states one.

@@ -154,7 +154,7 @@ fn outcome(review: &Review, edited: &Assessment) -> Text {
 fn price(Remedy { fix, loss, longer_wait, .. }: &Remedy) -> impl Iterator<Item = Text> {
     // The caveat of a claim says that already.
     let loss = loss.as_ref().filter(|_| !fix.caveats.contains(&Caveat::LostRun));
-    let loss = loss.map(|clause| tr!("In one way it is worse: {clause}.", clause));
+    let loss = loss.map(|clause| tr!("It is also worse in one way: {clause}.", clause));
     let wait = longer_wait.map(|wait| tr!("After a crash, the lock stays taken for up to {wait}.", wait));
     loss.into_iter().chain(fix.caveats.iter().filter_map(|caveat| caveat.sentence())).chain(wait)
 }

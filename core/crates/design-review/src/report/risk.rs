@@ -19,8 +19,8 @@ use crate::{Assessment, Condition};
 /// The most faults that a sentence lists. The table of all results has the others.
 const MAX_NAMED_FAULTS: usize = 4;
 
-/// The most risks that follow a remedy. They share the named faults, so that they fit in two lines.
-const MAX_RISKS: usize = 2;
+/// The characters that the risks after a remedy may take in English, so that their sentence fits in two lines.
+const TWO_LINES: usize = 160;
 
 /// States each risk of a design as a clause, with all of its faults.
 pub(super) fn all_risks(assessment: &Assessment) -> Vec<Text> {
@@ -36,9 +36,12 @@ pub(super) fn worst_risks(assessment: &Assessment) -> Text {
     risks.retain(|risk| risk.worst().is_expected() == is_broken);
     let first = risks.remove(0);
     risks.retain(|risk| !has_harm || !risk.worst().harm.is_of_lock_alone());
-    let shown = Vec::from_iter([&first].into_iter().chain(&risks).take(MAX_RISKS));
-    let others = (risks.len() >= MAX_RISKS).then(|| tr!("other risks remain too"));
-    list(shown.iter().map(|risk| risk.clause(assessment, MAX_NAMED_FAULTS / shown.len())).chain(others))
+    let describe = |(further, faults): (usize, usize)| {
+        let clauses = [&first].into_iter().chain(risks.iter().take(further)).map(|it| it.clause(assessment, faults));
+        list(clauses.chain((risks.len() > further).then(|| tr!("other risks remain too"))))
+    };
+    let mut forms = [(1, MAX_NAMED_FAULTS), (1, 3), (1, 2), (0, MAX_NAMED_FAULTS), (0, 3)].into_iter().map(describe);
+    forms.find(|text| text.english().chars().count() <= TWO_LINES).unwrap_or_else(|| describe((0, 2)))
 }
 
 /// Merges the risks that read the same, such as a repeat of a job's call and of its record.
@@ -62,7 +65,8 @@ impl Risk {
             let has_added_client = design.scenario.clients.len() == 1 && worst.trial.scenario.clients.len() > 1;
             return if has_added_client { tr!("{clause}, if there is a second client", clause) } else { clause };
         }
-        let has_damaging_pause = |it: &Failure| it.condition == Condition::Mode(FailureMode::Pause) && it.harm.is_damage();
+        let has_damaging_pause =
+            |it: &Failure| it.condition == Condition::Mode(FailureMode::Pause) && it.harm.is_damage();
         let pause = self.0.iter().any(has_damaging_pause).then(|| tolerated_pause(assessment)).flatten();
         let cause = match worst.is_expected() {
             true => stated_faults(&design.scenario, design),

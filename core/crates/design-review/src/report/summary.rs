@@ -250,7 +250,7 @@ impl DesignCell {
             is_harm: finding.is_some_and(|finding| !finding.harms.is_empty()),
             harms: finding.into_iter().flat_map(|finding| finding.harms.keys().copied()).collect(),
             outdated_read: finding.and_then(|finding| finding.outdated_read().cloned()),
-            is_search_cut_short: assessment.cut_short.contains(&condition),
+            is_search_cut_short: assessment.cut_short().contains(&condition),
             is_partial: finding.is_none_or(|finding| finding.is_partial),
             title: wording::title(condition),
             result: finding.map(|finding| finding.result.clone()).unwrap_or_default(),

@@ -1,13 +1,16 @@
 //! Asks for the tests that a design has not had yet. Each step goes on once their results are recorded.
 
+use std::ops::ControlFlow::Continue;
+
 use super::Review;
 use super::pending::{Resumable, wait_for};
 use crate::assessments::DesignId;
 use crate::attack::Attack;
+use crate::lock_need::FAULTS_OF_THE_LOCK;
 use crate::task::{Depth, Task, Work};
 use crate::{Assessment, Condition};
 
-/// The tests that run at once. A counterexample, or a search that is too large, then saves the work of the others.
+/// The tests that run at once. A counterexample then saves the work of the others.
 const TESTS_PER_BATCH: usize = 4;
 
 impl Review {
@@ -26,17 +29,33 @@ impl Review {
     /// Has the model checker attack what the runs under some conditions have passed.
     ///
     /// The search without a fault comes alone, because every other would find its counterexample too. Whether the data
-    /// needs the lock is asked next, because the answer decides how the faults are searched.
+    /// needs the lock is asked next, because the answer decides how the faults are searched. That question gets the
+    /// states of the searches that it can save.
     pub(super) fn attack(&self, design: DesignId, conditions: &[Condition]) -> Resumable {
         let assessment = &self.assessments[design];
+        let limit = self.scope.budget.first_search;
         let work = match &self.open_attacks(assessment, conditions)[..] {
-            [Attack::NoFault, ..] => vec![Work::ModelCheck(Attack::NoFault)],
+            [Attack::NoFault, ..] => vec![Work::ModelCheck(Attack::NoFault, limit)],
             [_, ..] if assessment.withstands_failure_of_lock.is_none() && assessment.design.takes_lock() => {
-                vec![Work::FailureOfLock]
+                vec![Work::FailureOfLock(limit * FAULTS_OF_THE_LOCK.len())]
             }
-            attacks => attacks.iter().copied().take(TESTS_PER_BATCH).map(Work::ModelCheck).collect(),
+            attacks => attacks.iter().take(TESTS_PER_BATCH).map(|it| Work::ModelCheck(*it, limit)).collect(),
         };
         wait_for(work.into_iter().map(|work| Task { design, work }).collect())
+    }
+
+    /// Shares what is left of the budget among the attacks under some conditions that have had the fewest states.
+    pub(super) fn deepen(&self, design: DesignId, conditions: &[Condition]) -> Resumable {
+        let (assessment, budget) = (&self.assessments[design], self.scope.budget);
+        let is_due =
+            |attack: Attack| conditions.contains(&attack.condition()) && !assessment.open_properties(attack).is_empty();
+        let mut due = assessment.unfinished.clone();
+        due.retain(|(attack, limit)| limit.is_some() && is_due(*attack));
+        let Some(had) = due.iter().filter_map(|(_, limit)| *limit).min() else { return Continue(()) };
+        due.retain(|(_, limit)| *limit == Some(had));
+        let Some(limit) = budget.deeper(self.effort, due.len(), had) else { return Continue(()) };
+        let tasks = due.iter().map(|(attack, _)| Task { design, work: Work::ModelCheck(*attack, limit) });
+        wait_for(tasks.take(TESTS_PER_BATCH).collect())
     }
 
     /// Returns whether a design has had its runs and its attacks under some conditions.
@@ -52,7 +71,8 @@ impl Review {
 
     fn open_attacks(&self, assessment: &Assessment, conditions: &[Condition]) -> Vec<Attack> {
         let mut attacks = Attack::all(&assessment.design.scenario);
-        attacks.retain(|it| conditions.contains(&it.condition()) && !assessment.open_properties(*it).is_empty());
+        attacks.retain(|it| conditions.contains(&it.condition()) && !assessment.withstood.contains(it));
+        attacks.retain(|it| !assessment.open_properties(*it).is_empty());
         attacks
     }
 }

@@ -32,6 +32,8 @@ pub struct Scope {
     pub only: Vec<Condition>,
     /// Whether each reported design gets a result under every condition. That changes neither the verdict nor the fix.
     pub is_detailed: bool,
+    /// Whether to test if a move to another lock would help, which only a full report says.
+    pub has_other_locks: bool,
     /// The most work to do.
     pub budget: Budget,
 }
@@ -95,16 +97,16 @@ impl Review {
         }
     }
 
-    /// Plans the tests without a fault and under `conditions`, for [`Review::next_tests_of_current`]. Unless it
-    /// `is_detailed`, the runs of a condition end with the first that does damage.
+    /// Plans the tests without a fault and under `conditions`, for [`Review::next_tests_of_current`]. Unless the
+    /// `scope` is detailed, the runs of a condition end with the first that does damage.
     pub(crate) fn of_conditions(
         current: TestBed,
         conditions: impl IntoIterator<Item = Condition>,
-        is_detailed: bool,
+        scope: Scope,
     ) -> Review {
         let others = conditions.into_iter().filter(|condition| *condition != Condition::NoFault);
         let conditions = [Condition::NoFault].into_iter().chain(others).collect();
-        Review { conditions, ..Review::new(current, Scope { is_detailed, ..Scope::default() }) }
+        Review { conditions, ..Review::new(current, scope) }
     }
 
     /// Returns the next tasks, which are independent of each other. There are none once the review is complete, or its
@@ -131,12 +133,18 @@ impl Review {
                 Rigor::Runs | Rigor::SearchWithoutFaults => Continue(()),
             }
         });
-        tests.break_value().map(|Pending(tasks)| tasks).unwrap_or_default()
+        let pending = tests.break_value().or_else(|| self.deepen(DesignId::Current, &self.conditions).break_value());
+        pending.map(|Pending(tasks)| tasks).unwrap_or_default()
     }
 
     /// Returns what is known about the design in the user's file.
     pub fn current(&self) -> &Assessment {
         &self.assessments[DesignId::Current]
+    }
+
+    /// Returns what is known about the design that a task tests.
+    pub fn subject_of(&self, task: Task) -> &Assessment {
+        &self.assessments[task.design]
     }
 
     /// Returns the design with the first remedy or, as long as there is none, the current one.

@@ -23,30 +23,22 @@ impl Review {
             Outcome::WithstandsFailureOfLock(answer) => assessment.withstands_failure_of_lock = Some(answer),
             Outcome::Lookup(lookup) => self.record_lookup(lookup),
             Outcome::Join(joined) => self.record_join(joined.map(|it| *it)),
-            Outcome::ModelCheck(attack, checked) => {
-                let limit = self.scope.budget.states_per_fault;
-                // A fault multiplies the states by ten or more. The advice is not worth minutes of a hopeless search.
-                let is_large_advice =
-                    id != DesignId::Current && attack == Attack::NoFault && effort.reaches(limit / 10);
-                let is_large = effort.reaches(limit / 2);
-                assessment.is_too_large |= is_large_advice || (is_large && matches!(checked, Checked::CutShort));
-                assessment.is_too_large_for_missed_run |= is_large && matches!(checked, Checked::NoDamage);
-                self.record_model_check(id, attack, checked);
-            }
+            Outcome::ModelCheck(attack, checked, limit) => self.record_model_check(id, attack, checked, limit),
         }
     }
 
-    fn record_model_check(&mut self, id: DesignId, attack: Attack, checked: Checked) {
+    fn record_model_check(&mut self, id: DesignId, attack: Attack, checked: Checked, limit: usize) {
         let assessment = &mut self.assessments[id];
+        assessment.withstood.retain(|earlier| *earlier != attack);
+        assessment.unfinished.retain(|(earlier, _)| *earlier != attack);
         match checked {
             Checked::Confirmed => {}
             Checked::Refuted(trial) if self.conditions.contains(&attack.condition_of(&trial)) => {
                 return self.finding_mut(id, attack.condition_of(&trial)).add_harmful(&trial);
             }
             // A counterexample with a fault that the user has left out ends the search too.
-            Checked::CutShort | Checked::NoDamage | Checked::Refuted(_) => {
-                assessment.cut_short.push(attack.condition())
-            }
+            Checked::Undecided | Checked::Refuted(_) => assessment.unfinished.push((attack, None)),
+            Checked::OutOfStates => assessment.unfinished.push((attack, Some(limit))),
         }
         assessment.withstood.push(attack);
     }

@@ -35,14 +35,14 @@ impl Review {
         if !self.assessments[id].is_flawed() {
             self.attack(id, &[Condition::NoFault])?;
         }
-        if !failures.iter().any(Failure::is_expected) {
-            self.attack(id, self.expected())?;
-            self.run(id, Depth::Verdict, &self.conditions)?;
-            if failures.is_empty() {
-                self.attack(id, &self.conditions)?;
-            }
+        if failures.iter().any(Failure::is_expected) {
+            return Continue(());
         }
-        Continue(())
+        self.attack(id, self.expected())?;
+        self.run(id, Depth::Verdict, &self.conditions)?;
+        let decisive = if failures.is_empty() { &self.conditions } else { self.expected() };
+        self.attack(id, decisive)?;
+        self.deepen(id, decisive)
     }
 
     fn diagnose(&mut self) -> Resumable {
@@ -52,7 +52,7 @@ impl Review {
     }
 
     fn compare(&mut self) -> Resumable {
-        if self.alternatives.is_empty() {
+        if self.scope.has_other_locks && self.alternatives.is_empty() {
             self.alternatives = self.other_designs().into_iter().map(|design| self.assessments.add(design)).collect();
         }
         // One harmful run settles that another lock would not help.
@@ -78,6 +78,7 @@ impl Review {
             self.judge(id)?;
             // A verdict needs no search once a run has failed, but a pass in the table does.
             self.attack(id, &self.conditions)?;
+            self.deepen(id, &self.conditions)?;
         }
         Continue(())
     }

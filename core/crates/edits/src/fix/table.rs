@@ -80,13 +80,15 @@ pub static TABLE: &[Row] = &[
     row(Interrupted, Any, &[
         Make(&[TRANSACTION]), Make(&[RETRY]), Make(&[REDELIVERY]), Make(&[NO_CLAIM, REDELIVERY, WRITE_KEY, CALL_KEY]),
         Make(&[CALL_FIRST, REDELIVERY, CALL_KEY]), Make(&[LATER_DELIVERIES, WRITE_KEY, CALL_KEY]),
+        Make(&[STOP_IF_REJECTED]),
     ]),
     row(AbandonedLease, Queue, &[Make(&[SHORT_LEASE]), Make(&[LATER_DELIVERIES])]),
     row(AbandonedLease, Any, &[
         Make(&[LOCK_IN_TRANSACTION]), Make(&[UNLOCK]), Make(&[REPAIR_LOCK, SHORT_LEASE]), Make(&[RESET_OPTION]),
     ]),
     row(EarlyCall, Any, &[
-        Make(&[STOP_IF_REJECTED]), Make(&[STOP_IF_REJECTED, CALL_LAST]), Make(&[WRITE_KEY, CALL_LAST]), AsFor(LostLease),
+        Make(&[STOP_IF_REJECTED]), Make(&[STOP_IF_REJECTED, CALL_LAST]), Make(&[WRITE_KEY, CALL_LAST]),
+        AsFor(LostLease), Make(&[ADD_LOCK]),
     ]),
     row(UnfencedRead, Any, &[Make(&[FENCING])]),
     row(GivesUp, Any, &[

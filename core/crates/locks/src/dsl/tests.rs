@@ -451,7 +451,7 @@ fn built_in_locks_have_the_expected_guarantees_and_parameters() {
         shedlock: exclusion true, fencing false, lease true, parameters ["min_hold"]
         shedlock-keep-alive: exclusion true, fencing false, lease true, parameters ["min_hold", "renew_every", "max_renewals"]
         shedlock-jdbc: exclusion true, fencing false, lease true, parameters ["min_hold", "renew"]
-        shedlock-app-clock: exclusion true, fencing false, lease true, parameters ["min_hold"]
+        shedlock-app-clock: exclusion true, fencing false, lease true, parameters ["min_hold", "renew"]
         redlock-py: exclusion true, fencing false, lease true, parameters ["acquire_with", "locks_on", "dispatch", "quorum", "wait_for", "errors", "rollback", "wait_includes", "check_wait_every", "check_validity", "validity_start", "drift", "drift_base", "min_validity_percent", "clock", "on_release_failure", "release_awaits_renewal", "renew", "renew_percent", "renew_before", "on_renew_failure"]
         node-redlock: exclusion true, fencing false, lease true, parameters ["acquire_with", "locks_on", "dispatch", "quorum", "wait_for", "errors", "rollback", "wait_includes", "check_wait_every", "check_validity", "validity_start", "drift", "drift_base", "min_validity_percent", "clock", "on_release_failure", "release_awaits_renewal", "renew", "renew_percent", "renew_before", "on_renew_failure"]
         redsync: exclusion true, fencing false, lease true, parameters ["acquire_with", "locks_on", "dispatch", "quorum", "wait_for", "errors", "rollback", "wait_includes", "check_wait_every", "check_validity", "validity_start", "drift", "drift_base", "min_validity_percent", "clock", "on_release_failure", "release_awaits_renewal", "renew", "renew_percent", "renew_before", "on_renew_failure"]

@@ -28,8 +28,8 @@ pub struct Embedding {
     pub id: &'static str,
     /// The width of a timeline, in pixels.
     pub timeline_width: u32,
-    /// The markup at the end of a finding, by its [key](FindingHeading::key), or at an [anchor](Document::anchor). It is
-    /// not escaped.
+    /// The markup at the end of a finding, by its [key](FindingHeading::key), or at an [anchor](Document::anchor).
+    /// It is not escaped.
     pub controls: BTreeMap<String, String>,
 }
 

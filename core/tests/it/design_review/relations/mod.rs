@@ -5,6 +5,7 @@
 //! checks, and at most one of the others, which its seed selects.
 
 mod baseline;
+mod budget;
 mod example;
 mod faults;
 mod generator;
@@ -124,12 +125,16 @@ fn seeds() -> Vec<(u64, bool)> {
 
 /// A smaller search than usual only makes a wrong pass likelier.
 fn request(spec: RunSpec) -> DesignRequest {
-    DesignRequest { budget: Budget { states_per_fault: 2_000, ..Budget::default() }, ..DesignRequest::new(spec) }
+    DesignRequest { budget: Budget::per_search(2_000), ..DesignRequest::new(spec) }
 }
 
 /// Reviews a design up to its verdict.
 fn diagnose(spec: RunSpec) -> Option<Diagnosis> {
-    let mut job = DesignJob::new(&request(spec)).ok()?;
+    diagnosis(&request(spec))
+}
+
+pub(super) fn diagnosis(request: &DesignRequest) -> Option<Diagnosis> {
+    let mut job = DesignJob::new(request).ok()?;
     loop {
         let tasks = job.next_batch();
         if let Some(diagnosis) = job.diagnosis() {
@@ -187,9 +192,9 @@ impl Case {
 
     fn advice_that_is_called_safe_withstands_any_fault(&mut self) -> Option<String> {
         let review = review_design(&request(self.template.spec(Spelling::PLAIN))).unwrap();
-        let advised = Scenario::parse("advised", &review.fixed_scenario).unwrap();
-        let is_called_safe = review.has_fix() && review.advised_verdict == Verdict::Safe;
-        is_called_safe.then(|| first_failure(&attacks_on(&advised, &mut self.dice)))?
+        review.remedies.iter().filter(|remedy| remedy.verdict == Verdict::Safe).find_map(|remedy| {
+            first_failure(&attacks_on(&Scenario::parse("remedy", &remedy.scenario).unwrap(), &mut self.dice))
+        })
     }
 
     fn a_failure_is_one_of_the_file(&mut self) -> Option<String> {
