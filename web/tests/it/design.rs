@@ -53,14 +53,30 @@ fn assert_slides(slides: &[String], phrases: &[&str]) {
 }
 
 #[test]
-fn slides_lead_from_the_design_to_the_change_and_its_limits() {
+fn slides_lead_from_the_design_to_each_remedy_and_its_limits() {
     let state = filled_in("edit-value", &[]);
     let slides = slides(state.clone(), quick_request(&state));
-    assert_slides(&slides, &["was paused", "version + 1", "after the fixNo damage", "what this assumes"]);
+    assert_slides(
+        &slides,
+        &["was paused", "version + 1", "after the fixNo damage", "fencing", "owner", "Raise", "assumes"],
+    );
     assert!(slides[0].contains("The lock lasts 5 s") && !slides[0].contains("version + 1"));
     assert!(!slides.concat().contains("ruled_out"));
     assert!(!slides.concat().contains("**"), "a slide shows raw Markdown");
     assert_eq!(slides.concat().matches("Broken").count(), 1);
+}
+
+#[test]
+fn each_remedy_can_be_applied() {
+    let state = filled_in("edit-value", &[]);
+    let state = run_job(&JobRequest::Design(quick_request(&state))).into_iter().fold(state, receive);
+    let html = render(state.clone());
+    for (index, change) in ["version", "fencing", "owner"].into_iter().enumerate() {
+        assert!(html.contains(&format!("id=\"apply-{index}\"")), "{index}");
+        let applied = state.apply(Action::Design(DesignAction::Apply(index))).design_file();
+        assert_eq!(applied.parse().unwrap().resources[0].guard.unwrap().name(), change);
+    }
+    assert_eq!(state.apply(Action::Design(DesignAction::Apply(4))).design_file(), state.design_file());
 }
 
 #[test]
@@ -102,7 +118,7 @@ fn slides_without_a_change_say_why_there_is_none() {
     ] {
         let slides = slides(state.clone(), request);
         assert_slides(&slides[..1], &[reason]);
-        assert!(!slides.concat().contains("Fix: "));
+        assert!(!slides.concat().contains("Remedy 1"));
     }
 }
 

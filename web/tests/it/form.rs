@@ -226,7 +226,7 @@ fn the_form_keeps_what_it_does_not_understand() {
 #[ignore = "slow; run by cargo xtask test slow"]
 fn an_applied_fix_needs_no_further_change() {
     let applied = reviewed(open()).apply(Action::Design(DesignAction::Apply(0)));
-    assert!(!render(applied.clone()).contains("Fix: "), "the report of the older text is gone");
+    assert!(!render(applied.clone()).contains("Remedy 1"), "the report of the older text is gone");
     let linked = open().apply(Action::Navigate(applied.route().unwrap()));
     assert!(render(reviewed(linked)).contains("Safe: "));
 }

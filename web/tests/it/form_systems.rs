@@ -27,7 +27,7 @@ fn assert_says(state: &State, phrases: &[&str]) {
     assert_in_order(answer, phrases);
 }
 
-/// Checks what is said before a cure is sought, which takes much less time.
+/// Checks what is said before a remedy is sought, which takes much less time.
 #[track_caller]
 fn assert_diagnosis(state: &State, phrases: &[&str]) {
     let mut job = DesignJob::new(&quick_request(state)).unwrap();
@@ -104,13 +104,13 @@ fn a_flash_sale_on_mysql_must_commit_before_it_unlocks() {
         ("pause", "1s"),
     ];
     let state = edit(&filled_in("spend", &answers), FormEdit::Steps(0, StepEdit::Add(ClientStep::Begin)));
-    assert_says(&state, &["unlocked before it committed", "commit before the unlock", "(MySQL)", "UPDATE stock"]);
+    assert_says(&state, &["unlocked before it committed", "Commit before the unlock", "(MySQL)", "UPDATE stock"]);
 }
 
 #[test]
 fn a_cache_is_read_again_under_the_lock() {
     let state = filled_in("cache", &[]);
-    assert_says(&state, &["read the cache again", "GET cache", "lock", "GET cache", "SET cache :value PX"]);
+    assert_says(&state, &["Read the cache again", "GET cache", "lock", "GET cache", "SET cache :value PX"]);
     assert_says(&edit(&state, FormEdit::Steps(0, StepEdit::Add(ClientStep::READ))), &["Safe: "]);
 }
 

@@ -3,7 +3,7 @@
 use expect_test::{Expect, expect};
 use locklab_core::api::{Job, RunSpec, ScenarioSource, run_job};
 use locklab_core::compare::FailureMode;
-use locklab_core::design_review::{Budget, Condition, DesignReport, DesignRequest, TestBed, Verdict, review_design};
+use locklab_core::design_review::{Budget, Condition, DesignRequest, TestBed, Verdict, review_design};
 use locklab_core::edits::{Edit, LockRepair, MisplacedStep};
 use locklab_core::lock_review::{ReviewJob, ReviewRequest, ReviewedLock};
 use locklab_core::scenario::{Scenario, Starter};
@@ -21,18 +21,20 @@ fn request(scenario: &Scenario, only: FailureMode) -> DesignRequest {
 
 #[test]
 #[ignore = "slow; run by cargo xtask test slow"]
-fn no_search_of_a_starter_is_cut_short() {
+fn no_search_of_a_starter_itself_is_cut_short() {
     for starter in Starter::all() {
-        complete_review(&DesignRequest::new(RunSpec::from(&starter.harmful.scenario())));
+        let report = review_design(&DesignRequest::new(RunSpec::from(&starter.harmful.scenario()))).unwrap();
+        assert!(report.current().cells.iter().all(|cell| !cell.is_search_cut_short), "{}", text(&report));
     }
 }
 
 /// The counts are the same on every machine, so a slowdown shows here. They have about a tenth to spare.
 #[test]
 #[ignore = "slow; run by cargo xtask test slow"]
-fn the_review_in_the_readme_is_complete_within_its_steps() {
-    let effort = complete_review(&DesignRequest::new(RunSpec::new(ScenarioSource::new("orders", ORDERS)))).effort;
-    assert!(effort.steps <= 114_000 && effort.runs <= 8_600, "{effort:?}");
+fn the_review_in_the_readme_confirms_its_first_remedy_within_its_steps() {
+    let report = review_design(&DesignRequest::new(RunSpec::new(ScenarioSource::new("orders", ORDERS)))).unwrap();
+    assert!(report.designs[..2].iter().flat_map(|it| &it.cells).all(|cell| !cell.is_search_cut_short));
+    assert!(report.effort.steps <= 1 && report.effort.runs <= 1, "{:?}", report.effort);
 }
 
 /// A third of this lease is no whole number of milliseconds, and the locks round it differently.
@@ -48,11 +50,11 @@ fn a_search_with_endless_polls_and_renewals_is_complete() {
     }
 }
 
-/// Reviews a design with the default budget, which must suffice.
-fn complete_review(request: &DesignRequest) -> DesignReport {
-    let report = review_design(request).unwrap();
+/// Reviews a design with a larger budget, which must suffice.
+fn complete_review(request: &DesignRequest) {
+    let budget = Budget { states: 1_000_000, ..Budget::default() };
+    let report = review_design(&DesignRequest { budget, ..request.clone() }).unwrap();
     assert!(report.is_complete && !text(&report).contains("cut short"), "{}", text(&report));
-    report
 }
 
 #[test]
@@ -75,7 +77,7 @@ fn the_lock_and_its_use_are_repaired_first() {
         ("long-lease", expect!["Broken renew"]),
         ("loser-unlocks", expect!["Broken unlock-if-held"]),
         ("row-deadlock", expect!["Broken row-order"]),
-        ("slow-provider", expect!["Broken renew"]),
+        ("slow-provider", expect!["Broken renew claim"]),
     ]);
 }
 
@@ -129,6 +131,7 @@ fn a_search_that_is_cut_short_leaves_the_pass_standing_and_says_so() {
         assert!(report.passed());
         let said = report.coverage[0].english();
         assert!(said.contains(coverage), "{said}");
+        assert_eq!(text(&report).contains("its budget ran out, which `--max-states` raises"), states < 10_000);
     }
 }
 

@@ -53,6 +53,8 @@ fn every_result_of_a_full_review_can_be_replayed() {
     expect_test::expect![[r#"
         Redisson (now): AtRisk
         Redisson + version: Safe
+        Redisson + fencing: AtRisk
+        Redisson + owner: Safe
     "#]]
     .assert_eq(&String::from_iter(designs));
     for cell in report.designs.iter().flat_map(|system| &system.cells) {

@@ -166,13 +166,15 @@ fn consumer(steps: &str, wait: &str, redelivery: &str) -> Scenario {
 const CONSUMERS: [&str; 2] =
     ["lock, read, call, 1s, write, unlock", "lock, read, call, begin, 1s, write, commit, unlock"];
 
-/// The states for each fault that are too few for a stand-in, so that a review searches with the real lock.
-const TOO_FEW_FOR_A_STAND_IN: usize = 2_000;
+/// A stand-in has only the states of the first searches. Without any, a review searches with the real lock.
+fn without_stand_in(states: usize) -> Budget {
+    Budget { states, first_search: 0, ..Budget::default() }
+}
 
-fn harms(scenario: &Scenario, only: &[FailureMode], states: usize) -> BTreeSet<Harm> {
+fn harms(scenario: &Scenario, only: &[FailureMode], budget: Budget) -> BTreeSet<Harm> {
     let request = DesignRequest {
         only: only.iter().map(|mode| (*mode).into()).collect(),
-        budget: Budget::per_search(states),
+        budget,
         ..DesignRequest::new(RunSpec::from(scenario))
     };
     review_design(&request).unwrap().current().cells.iter().flat_map(|cell| cell.harms.clone()).collect()
@@ -183,7 +185,7 @@ fn harms(scenario: &Scenario, only: &[FailureMode], states: usize) -> BTreeSet<H
 #[ignore = "slow; run by cargo xtask test slow"]
 fn a_missed_run_is_found_although_the_data_needs_no_lock() {
     for steps in CONSUMERS {
-        let found = harms(&consumer(steps, "0s", "4s"), &[FailureMode::CrashHolding], 300_000);
+        let found = harms(&consumer(steps, "0s", "4s"), &[FailureMode::CrashHolding], Budget::default());
         assert_eq!(found, BTreeSet::from([Harm::MissedRun]), "{steps}");
     }
 }
@@ -192,14 +194,14 @@ fn a_missed_run_is_found_although_the_data_needs_no_lock() {
 #[test]
 #[ignore = "slow; run by cargo xtask test slow"]
 fn a_run_is_not_missed_only_because_a_search_polls_less_often() {
-    let found = harms(&consumer(CONSUMERS[0], "900ms", "3500ms"), &[FailureMode::CrashHolding], 300_000);
+    let found = harms(&consumer(CONSUMERS[0], "900ms", "3500ms"), &[FailureMode::CrashHolding], Budget::default());
     assert_eq!(found, BTreeSet::new());
 }
 
 #[test]
 fn a_server_that_has_lost_its_data_is_back_for_the_last_delivery() {
     let design = consumer(CONSUMERS[0], "10s", "10s");
-    assert_eq!(harms(&design, &[FailureMode::CrashDataLoss], TOO_FEW_FOR_A_STAND_IN), BTreeSet::new());
+    assert_eq!(harms(&design, &[FailureMode::CrashDataLoss], without_stand_in(4_000)), BTreeSet::new());
 }
 
 #[test]
@@ -209,8 +211,8 @@ fn a_job_gets_the_same_verdict_with_the_stand_in_as_with_its_real_lock() {
     for (wait, redelivery) in [("0s", "4s"), ("0s", "10s"), ("3s", "2s"), ("10s", "4s")] {
         let design = consumer(CONSUMERS[1], wait, redelivery);
         let test_bed = TestBed::new(system(&design)).unwrap();
-        assert!(!test_bed.withstands_failure_of_lock(TOO_FEW_FOR_A_STAND_IN));
-        let [real, stand_in] = [TOO_FEW_FOR_A_STAND_IN, 300_000].map(|states| harms(&design, &[], states));
+        assert!(!test_bed.withstands_failure_of_lock(0));
+        let [real, stand_in] = [without_stand_in(40_000), Budget::default()].map(|budget| harms(&design, &[], budget));
         assert_eq!(real, stand_in, "{}", design.to_toml());
         outcomes.insert(real.is_empty());
     }

@@ -99,8 +99,9 @@ fn agreed_verdict(spec: &RunSpec) -> Verdict {
             Some(replayed) => assert_agrees(&cell.result.verdict, replayed, &what),
             None => assert_eq!(cell.result.verdict, CellVerdict::Safe, "{what}"),
         }
-        // A comparison tries longer faults, which can take effect where those of a review do not.
-        if reviewed(cell.fault).result.verdict.is_decided() {
+        // A comparison tries longer faults, which can take effect where those of a review do not. It also has
+        // more states for each search.
+        if reviewed(cell.fault).result.verdict.is_decided() && !reviewed(cell.fault).is_search_cut_short {
             assert_eq!(cell.result.verdict.is_failure(), reviewed(cell.fault).result.verdict.is_failure(), "{what}");
         }
     }

@@ -94,7 +94,17 @@ fn the_usual_answers_are_in_the_list() {
         let report = review_under(&file, &[CrashHolding, Pause]);
         format!("{name}: {}; writes {:?}\n", remedies(&report), report.steps.first().map(|it| it.edits.join(" ")))
     });
-    expect![[r#""#]].assert_eq(&String::from_iter(lists));
+    expect![[r#"
+        cron-without-lock: lock=token-lua minimum-hold; writes Some("lock=token-lua minimum-hold")
+        held-job: look-again, claim; writes Some("look-again")
+        last-item: unique-index, lock-parent, lock=advisory-lock; writes Some("lock-parent")
+        lock-without-ttl: repair-lock ttl=20s, repair-lock renew; writes None
+        long-deposit: renew, ttl=70s, atomic, version; writes Some("renew")
+        long-export: renew, ttl=1m, call-key, claim; writes Some("renew")
+        long-scheduled-task: renew, ttl=5m; writes Some("renew")
+        pay-invoice: call-key key=invoice, claim; writes None
+    "#]]
+    .assert_eq(&String::from_iter(lists));
 }
 
 #[test]
@@ -111,7 +121,9 @@ fn a_design_can_be_left_unless_one_crash_does_lasting_harm() {
     let held =
         review_design(&DesignRequest { budget: Budget::per_search(300), ..request(&input("held-job")) }).unwrap();
     let said = held.leaving.as_ref().unwrap().english();
-    for part in ["more than 14 min late", "a pause of over 11 min", "leave a run of the job undone", "a minimum hold"] {
+    for part in
+        ["more than 14 min late", "a pause of over 10 min 59 s", "leave a run of the job undone", "a minimum hold"]
+    {
         assert!(said.contains(part), "{said}");
     }
     assert!(!text(&held).contains("Remedy 1"), "{}", text(&held));

@@ -25,7 +25,7 @@ fn edits(report: &DesignReport) -> String {
 #[ignore = "slow; run by cargo xtask test slow"]
 fn each_design_gets_only_its_fix_and_is_told_its_cause() {
     for (name, mode, fix, cause) in [
-        ("two-keys", Pause, expect!["same-lock"], "they held different locks"),
+        ("two-keys", Pause, expect!["same-lock read-inside"], "they held different locks"),
         ("for-update-without-row", CrashHolding, expect!["lock-parent"], "the row did not exist yet"),
         ("behind-pooler", CrashHolding, expect!["lock-in-transaction"], "transaction pooling"),
         ("pay-before-debit", Pause, expect!["atomic"], "lease expired"),
@@ -169,7 +169,7 @@ fn the_fix_is_for_the_harm_in_the_file() {
     let job = "title = 'job'\nlock = { kind = 'setnx-del', wait = '0s' }\nresource.kind = 'job'
         client = [{ name = 'A', steps = ['lock', '15s', 'call', 'unlock'], every = '1m', runs = 3 }]
         fault = [{ crash = 'A', at = '1s', restart_after = '2s' }]";
-    let summary = review(job, CrashHolding).unlisted.unwrap();
+    let summary = review(job, CrashHolding).remedies.remove(0).summary;
     assert!(summary.english().contains("the key and its TTL"), "{}", summary.english());
 }
 

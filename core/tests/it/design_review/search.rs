@@ -172,7 +172,7 @@ fn designs_that_once_got_wrong_advice_get_their_fix() {
         ("read-before-lock", expect!["Broken read-inside"]),
         ("truncated-timestamp", expect!["Broken version"]),
         ("stock-on-sentinel", expect!["AtRisk atomic"]),
-        ("charge-then-stock", expect!["Broken atomic"]),
+        ("charge-then-stock", expect!["Broken atomic call-last"]),
         ("recorded-never-sent", expect!["Broken call-first redelivery call-key"]),
         ("stock-wiped", expect!["Broken durable-store"]),
     ];
@@ -192,7 +192,10 @@ fn every_design_that_is_not_exactly_once_is_repaired() {
         (with_crash(locked("read, 1s, call, write", &[JOB, UNIQUE])), expect!["Broken call-key"]),
         (with_crash(locked("read, 1s, write, call", &[JOB, UNIQUE])), expect!["Broken call-first redelivery call-key"]),
         (locked("read, 1s, write, call", &[JOB, UNIQUE, CALL_KEY, REDELIVERY]), expect!["AtRisk call-first"]),
-        (with_crash(locked("read, 1s, call, write", &[SALE, VERSION])), expect!["Broken call-last"]),
+        (
+            with_crash(locked("read, 1s, call, write", &[SALE, VERSION])),
+            expect!["Broken call-last redelivery write-key call-key"],
+        ),
         (
             locked("read, 1s, call, write", &[SALE, VERSION, WRITE_KEY, CALL_KEY, REDELIVERY]),
             expect!["AtRisk call-last"],
@@ -313,7 +316,7 @@ fn mistakes_that_no_edit_repairs_are_named() {
     for (scenario, expected) in [
         (scenario(&format!("{VERSION} ; {unlocked}")), "Not all writers take the same lock"),
         (scenario(&format!("ruled_out=['guard','move-inside'] ; {unlocked}")), "No tested remedy"),
-        (design("begin, read, 1s, write, commit", &["lock.kind=none ; stored_in=mysql", VERSION]), "roll back before"),
+        (design("begin, read, 1s, write, commit", &["lock.kind=none ; stored_in=mysql", VERSION]), "Roll back before"),
     ] {
         let report = review(&scenario.to_toml());
         let said = format!("{}{:?}", text(&report), report.remaining);

@@ -107,7 +107,7 @@ fn the_margin_of_a_scheduled_job_counts_from_its_first_node() {
         "{said}"
     );
     assert!(!report.has_fix(), "{said}");
-    assert_eq!(said.matches("CREATE TABLE job_claims").count(), 1, "{said}");
+    assert_eq!(report.remedies[0].code.schema.english().matches("CREATE TABLE job_claims").count(), 1, "{said}");
 }
 
 /// A job that makes a call without a key, under a lock that is a transaction.

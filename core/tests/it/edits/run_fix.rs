@@ -114,7 +114,7 @@ fn a_longer_lease_is_the_last_resort_for_a_pause() {
     assert_eq!(edits(&without("'atomic', 'version', 'lock', 'owner'")), "ttl=40s");
     assert_eq!(edits(&without("'atomic', 'guard', 'lease'")), "none found");
     let run = run(&without("'atomic', 'guard'"));
-    expect!["No tested remedy removes this harm. To lessen it, raise the lease to 40 s. The same run then ends with a balance of 2. A longer fault or other timing brings the harm back."].assert_eq(run.fix.get().expect("the run has harm").text.english());
+    expect!["Raise the lease to 40 s. The same run then ends with a balance of 2. A longer fault or other timing brings the harm back."].assert_eq(run.fix.get().expect("the run has harm").text.english());
 }
 
 #[test]

@@ -50,8 +50,7 @@ fn the_readmes_question_is_answered_and_shared_in_eight_actions() -> anyhow::Res
                 report["summary"][language.tag()].as_str().expect("a verdict").replace("`orders`", "document");
             assert_eq!(verdict(page).await?, expected);
             let fix = report["steps"][0]["summary"][language.tag()].as_str().expect("a fix");
-            let (_, edit) = fix.split_once([':', '：']).expect("a label");
-            assert!(provisional_answer(page).await?.contains(edit), "{edit}");
+            assert!(provisional_answer(page).await?.contains(&fix.to_lowercase()), "{fix}");
             assert_eq!(page.element("[name=pause]").await?.value().await?.as_deref(), Some("5s"));
             assert!(page.find_all(By::Css("textarea")).await?.is_empty());
             for appearance in Appearance::pairwise().into_iter().filter(|it| it.language == language) {
@@ -200,7 +199,7 @@ fn a_system_is_entered_reviewed_reloaded_and_presented() -> anyhow::Result<()> {
 
         let headings = present(page, "review-slide").await?;
         let mut rest = headings.iter();
-        for part in ["Our design", "What to change", "after the fix", "assumes"] {
+        for part in ["Our design", "Remedy 1", "after the fix", "assumes"] {
             assert!(rest.any(|heading| heading.contains(part)), "{part}: {headings:?}");
         }
         page.element("#review-slide:focus").await?.send_keys(escape).await?;
@@ -225,7 +224,7 @@ fn the_slides_of_a_scheduled_job_fill_the_window() -> anyhow::Result<()> {
         }
         page.element("[name=work][data-value='8m']").await?;
         assert!(verdict(page).await?.starts_with("Broken"));
-        assert!((3..=5).contains(&present(page, "job-slide").await?.len()));
+        assert!((4..=8).contains(&present(page, "job-slide").await?.len()));
         Ok(())
     })
 }

@@ -140,10 +140,14 @@ impl FailedRun {
 /// Says what the instructions for the edits of `base` leave out, how the run then ends, and what that costs.
 fn describe(tested: &TestedFix, problem: Problem, base: &Design) -> impl Iterator<Item = Text> {
     let (design, run) = (&tested.fix.design, &tested.run);
-    let result = match (tested.remaining(), problem.symptom) {
-        (Some(_), _) => run.report.headline(&run.history).event.map(|rest| tr!("What remains is that {rest}.", rest)),
-        (None, Symptom::Harm(harm)) => Some(describe_result(harm, design, run)),
-        (None, Symptom::Degradation(degradation)) => Some(describe_relief(degradation, run)),
+    let misses_only_starts = run.report.misses_only_starts()
+        && Problem::of_run(run).is_none_or(|left| matches!(left.symptom, Symptom::Degradation(_)));
+    let result = match problem.symptom {
+        Symptom::Harm(_) if run.report.run_verdict.is_failure() && !misses_only_starts => {
+            run.report.headline(&run.history).event.map(|rest| tr!("What remains is that {rest}.", rest))
+        }
+        Symptom::Harm(harm) => Some(describe_result(harm, design, run)),
+        Symptom::Degradation(degradation) => Some(describe_relief(degradation, run)),
     };
     let repeats_work = design.is_job() && run.report.metrics.rejected_writes > 0;
     let costs = tested.fix.caveats.iter().filter_map(|caveat| match caveat {

@@ -1,7 +1,7 @@
 //! What a review says before its report is ready.
 
 use locklab_api::Interim;
-use locklab_edits::wording::instructions;
+use locklab_edits::wording;
 use locklab_i18n::tr;
 
 use super::headline::headline;
@@ -17,6 +17,6 @@ pub(crate) fn interim(review: &Review) -> Interim {
     let problem = (review.stage > Stage::Diagnosis).then(|| headline(review, advice.map(|advice| &advice.risk)));
     let answer = advice
         .and_then(|advice| advice.provisional())
-        .map(|fix| tr!("Provisional fix: {advice}.", advice = instructions(&review.current().design, &fix.design)));
+        .map(|fix| tr!("Provisional fix: {advice}.", advice = wording::advice(&review.current().design, fix)));
     Interim { activity, problem, answer }
 }

@@ -129,6 +129,9 @@ pub(super) fn reason_against_first(review: &Review) -> Option<Text> {
     Some(match review.written_remedy() {
         Some(0) => return None,
         Some(_) => tr!("The unique index was passed over, because only you know whether a second row may exist."),
+        None if review.verdict(&review.assessments[default.design]) == Verdict::NotJudged => {
+            tr!("The design with the remedy is not judged, so the choice is yours.")
+        }
         None if default.change.is_worse() => tr!("The remedy also makes something worse, so the choice is yours."),
         None => tr!("The design works, and the remedy has a price, so the choice is yours."),
     })

@@ -45,7 +45,7 @@ struct Trial<'a> {
 pub fn find_for_run(design: &Design, run: &TrialRun, problem: Problem) -> Advice {
     let problem = problem.behind_defect(design, run, |repaired| TrialRun::new(repaired, &repaired.scenario));
     let trial = Trial { design, run, problem };
-    let rank = |tested: &TestedFix| (tested.holds, tested.remaining().is_none());
+    let rank = |tested: &TestedFix| (tested.holds, !tested.run.report.run_verdict.is_failure());
     let mut advice = Advice { tested: None, excluded: Vec::new() };
     for fix in problem.fixes(design, &run.history) {
         let ruled_out = fix.ruled_out();
@@ -72,7 +72,7 @@ impl Fix {
 
 impl TestedFix {
     /// Returns the harm that the run still has.
-    pub fn remaining(&self) -> Option<Problem> {
+    fn remaining(&self) -> Option<Problem> {
         Problem::of_run(&self.run).filter(|problem| matches!(problem.symptom, Symptom::Harm(_)))
     }
 
