@@ -100,10 +100,10 @@ fn spec(source: &ScenarioSource, selection: &Selection, args: &ReviewArgs) -> Re
 /// Writes the scenario with the default remedy. The exit status is that of a review of that file.
 fn write_fix(report: &DesignReport, file: &Path, language: Language) -> Result<Exit, CliError> {
     note(&report.diagnosis.summary, language);
-    for remedy in report.remedies.iter().filter(|remedy| !remedy.is_written()) {
-        note(&tr!("Not written: {summary}", summary = remedy.summary), language);
-    }
     report.unlisted.iter().chain(&report.reason_against_first).for_each(|text| note(text, language));
+    for remedy in report.remedies.iter().filter(|remedy| !remedy.is_written()) {
+        note(&tr!("Listed, but not written: {summary}", summary = remedy.summary), language);
+    }
     if let Some(written) = report.steps.first() {
         let [summary, outcome] = written.paragraphs();
         note(&tr!("Written: {summary}", summary), language);

@@ -36,6 +36,7 @@ fn an_error_is_tested_in_work_that_begins_in_the_instant_of_a_nested_lock() {
         );
         let review = review_under(FailureMode::Error, RunSpec::new(ScenarioSource::new("nested", &file)));
         assert_eq!(review.diagnosis.verdict, Verdict::AtRisk, "{lock}");
+        assert!(lock != "redisson" || review.diagnosis.reasons[0].english().contains("skipped one of its unlocks"));
     }
 }
 

@@ -103,15 +103,14 @@ fn longer_retry(assessment: &Assessment) -> Option<Text> {
     })
 }
 
-/// States the bounds of the search, and where it was cut short. It names the design if only one had that happen.
+/// States the bounds of the search of the advised design, and where it was cut short. It names that design if there are
+/// others.
 pub(super) fn coverage(review: &Review, assessment: &Assessment) -> Option<Text> {
-    let (text, current) = (search_bounds(review, assessment)?, review.current());
-    Some(if current.cut_short().is_empty() || !review.advised().cut_short().is_empty() {
-        text
-    } else if std::ptr::eq(assessment, current) {
-        tr!("{text} That is for your design as it is.", text)
-    } else {
-        tr!("{text} That is for the design with a remedy.", text)
+    let text = search_bounds(review, assessment)?;
+    Some(match review.written_remedy() {
+        _ if review.remedies().is_empty() => text,
+        Some(index) => tr!("{text} That is for remedy {number}.", text, number = index as u64 + 1),
+        None => tr!("{text} That is for your design as it is.", text),
     })
 }
 

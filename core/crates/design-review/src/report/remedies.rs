@@ -132,7 +132,10 @@ pub(super) fn reason_against_first(review: &Review) -> Option<Text> {
         None if review.verdict(&review.assessments[default.design]) == Verdict::NotJudged => {
             tr!("The design with the remedy is not judged, so the choice is yours.")
         }
-        None if default.change.is_worse() => tr!("The remedy also makes something worse, so the choice is yours."),
+        None if default.change.is_worse() => tr!(
+            "The remedy is also worse in one way, so the choice is yours: {clause}.",
+            clause = default.loss.as_ref()?
+        ),
         None => tr!("The design works, and the remedy has a price, so the choice is yours."),
     })
 }

@@ -51,7 +51,10 @@ pub fn find_for_run(design: &Design, run: &TrialRun, problem: Problem) -> Advice
         let ruled_out = fix.ruled_out();
         let tested = ruled_out.is_empty().then(|| trial.test(fix)).flatten().map(TestedFix::joined);
         advice.excluded.extend(ruled_out);
-        let helps = |tested: &TestedFix| !tested.run.blames().iter().any(|blame| problem.has_harm(blame.harm));
+        let helps = |TestedFix { run: after, .. }: &TestedFix| {
+            after.report.metrics.missed_runs < run.report.metrics.missed_runs
+                || !after.blames().iter().any(|blame| problem.has_harm(blame.harm))
+        };
         if let Some(tested) = tested.filter(helps).filter(|it| Some(rank(it)) > advice.tested.as_ref().map(rank)) {
             advice.tested = Some(tested);
         }

@@ -170,10 +170,20 @@ fn departure(trace: &Trace, lease: &Lease) -> Departure {
                 let no_unlock =
                     (trace.header.locks.len() == 1).then(|| Action::Command(Phase::Release).not_by(client, rest));
                 if reason == LeaveReason::Aborted && error.is_some() {
-                    let clause = Statement::new(
-                        tr!("{name} did not unlock after its error at {at}", name, at),
-                        tr!("{name} did not unlock after its error", name),
-                    );
+                    let mut since_error = trace.history.events[error.unwrap_or(position)..position].iter();
+                    let has_nested_unlock = since_error.any(|event| {
+                        matches!(event.kind, EventKind::Sent { client: own, phase: Phase::Release, .. } if own == client)
+                    });
+                    let clause = match has_nested_unlock {
+                        true => Statement::new(
+                            tr!("{name} skipped one of its unlocks after its error at {at}", name, at),
+                            tr!("{name} skipped one of its unlocks after its error", name),
+                        ),
+                        false => Statement::new(
+                            tr!("{name} did not unlock after its error at {at}", name, at),
+                            tr!("{name} did not unlock after its error", name),
+                        ),
+                    };
                     return Departure { kind: CauseKind::NoUnlock, clause: clause.naming(error).lacking(no_unlock) };
                 }
                 if reason == LeaveReason::Aborted {
