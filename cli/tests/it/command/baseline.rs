@@ -59,7 +59,7 @@ fn the_ci_step_of_the_guide_writes_a_comment_and_fails_only_a_worse_design() {
         let (has_passed, comment) = run_step(base, pull);
         assert!(has_passed == passes && comment.starts_with(first_line), "{comment}");
         let folded = comment.split_once("<details>").map_or("", |(_, rest)| rest);
-        assert!(base.is_empty() || pull == safe || (folded.contains('✗') && folded.contains("Fix: ")), "{comment}");
+        assert!(base.is_empty() || pull == safe || (folded.contains('✗') && folded.contains("Remedy 1")), "{comment}");
     }
 }
 

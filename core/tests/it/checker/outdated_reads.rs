@@ -174,6 +174,8 @@ fn a_review_says_where_an_outdated_read_was_seen() {
         Broken: it can lose an update of `total`, even without a fault
           In a test without any fault, reader updated total with an outdated value of price, which writer had changed.
           One thing is then not judged: reader updated total with an outdated value of price, which writer had changed.
+          One thing is then not judged: reader updated total with an outdated value of price, which writer had changed.
+          One thing is then not judged: reader updated total with an outdated value of price, which writer had changed.
         Safe if no request's total is another's price: none of the selected faults damages the data
           The tests did not judge whether it matters if price changes after a request has read it. In none of them did a client act on an outdated value.
     "#]].assert_eq(&answers);
