@@ -90,7 +90,7 @@ fn a_review_fails_by_a_limit_and_names_it() {
 #[ignore = "slow; run by cargo xtask test slow"]
 fn the_fix_for_a_wait_that_times_out_handles_that_error() {
     let (_, report) = review(LOCK_WAIT, &[]);
-    assert!(report.contains("retry an aborted transaction") && report.contains("on a lock wait timeout"), "{report}");
+    assert!(report.contains("Retry an aborted transaction") && report.contains("on a lock wait timeout"), "{report}");
 }
 
 #[test]
@@ -98,9 +98,9 @@ fn the_fix_for_a_wait_that_times_out_handles_that_error() {
 fn advice_asks_only_for_a_session_that_the_server_grants() {
     let settings = ["ttl=20s", r#"ruled_out=["guard", "atomic", "transaction", "lock"]"#];
     let (_, stock) = review(SESSION_CAP, &settings);
-    assert!(!stock.contains("raise `sessionTimeout`"), "{stock}");
+    assert!(!stock.contains("Raise `sessionTimeout`"), "{stock}");
     let (_, raised) = review(SESSION_CAP, &[settings[0], settings[1], "servers.max_session_timeout=80s"]);
-    assert!(raised.contains("raise `sessionTimeout` to 80 s"), "{raised}");
+    assert!(raised.contains("Raise `sessionTimeout` to 80 s"), "{raised}");
 }
 
 #[test]

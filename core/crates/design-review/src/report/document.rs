@@ -103,7 +103,11 @@ impl DesignReport {
         doc.details(tr!("All results"), false, |doc| {
             doc.table(results);
             doc.paragraph(paragraph(self.coverage.clone()));
-            doc.field(tr!("Search cut short"), list(self.searches_cut_short()));
+            for design in &self.designs {
+                let cut_short = design.cells.iter().filter(|cell| cell.is_search_cut_short);
+                let label = tr!("Search of {name} cut short", name = design.name);
+                doc.compact_field(label, [list(cut_short.map(|cell| cell.title.clone()))]);
+            }
             doc.field(tr!("Not modelled"), list(self.not_modelled.clone()));
         });
         doc.details(tr!("Your design as it is: {title} (* = assumed)", title = self.diagnosis.title), false, |doc| {
@@ -114,13 +118,6 @@ impl DesignReport {
         if !self.has_fix() {
             doc.details(tr!("The code of your design, as it was tested"), false, |doc| self.current_code.write(doc));
         }
-    }
-
-    /// Names the conditions under which the model checker did not finish with a design.
-    fn searches_cut_short(&self) -> impl Iterator<Item = Text> {
-        let is_cut_short = |row: usize| self.designs.iter().any(|design| design.cells[row].is_search_cut_short);
-        let cells = self.current().cells.iter().enumerate();
-        cells.filter(move |(row, _)| is_cut_short(*row)).map(|(_, cell)| cell.title.clone())
     }
 
     fn write_runs(&self, doc: &mut Document) {

@@ -52,7 +52,7 @@ fn denial(premise: Premise, design: &Design) -> Proviso {
                 margin: None,
                 clause: tr!("the idempotency key is made from the id of `{name}`", name),
                 hint: tr!(
-                    "If your key is made from the data's id, say so with `operation = \"{operation}\"`. If not, add a [[client]] with another `operation`.",
+                    "If your idempotency key is made from the data's id, say so with `operation = \"{operation}\"`. If not, add a [[client]] with another `operation`.",
                     operation = format!("action:{{{name}}}")
                 ),
             }

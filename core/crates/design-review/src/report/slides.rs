@@ -24,11 +24,7 @@ impl DesignReport {
     /// first of them, and what remains. The page presents the failing run after the first.
     pub fn slides(&self) -> Vec<DesignSlide> {
         let mut slides = vec![self.design_slide()];
-        let without_change = self.leaving.iter().chain(self.unlisted.iter().filter(|_| self.remedies.is_empty()));
-        if without_change.clone().next().is_some() {
-            let write = |doc: &mut Document| without_change.for_each(|text| doc.paragraph(text));
-            slides.push(DesignSlide::new(tr!("Without a change"), write));
-        }
+        slides.extend(self.choice_slide());
         for (index, remedy) in self.remedies.iter().enumerate() {
             slides.push(remedy_slide(remedy, index));
             slides.extend((index == 0).then(|| self.result_slide()).flatten());
@@ -49,6 +45,18 @@ impl DesignReport {
             doc.bullets(self.numbers.clone());
         });
         DesignSlide { code: Some(Document::build(|doc| self.current_code.write(doc))), ..slide }
+    }
+
+    /// Sets the design as it is beside its remedies, if it can stay or has none.
+    fn choice_slide(&self) -> Option<DesignSlide> {
+        let unlisted = self.unlisted.as_ref().filter(|_| self.remedies.is_empty());
+        self.leaving.as_ref().or(unlisted)?;
+        Some(DesignSlide::new(tr!("The choices"), |doc| {
+            self.leaving.iter().chain(unlisted).for_each(|text| doc.paragraph(text));
+            for remedy in &self.remedies {
+                doc.step(|doc| doc.paragraph(paragraph([remedy.summary.clone(), remedy.outcome.clone()])));
+            }
+        }))
     }
 
     fn result_slide(&self) -> Option<DesignSlide> {
