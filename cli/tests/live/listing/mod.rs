@@ -124,7 +124,9 @@ fn a_mistake_in_a_listing_is_noticed() {
                 locked("for-update", store).with_mistake(" FOR UPDATE", ""),
             ],
         };
-        mistakes.push(edited(BILL, store, &[], &[Edit::Claim]).with_mistake("the data's id alone", "the request's id"));
+        mistakes.push(
+            edited(BILL, store, &[], &[Edit::Claim]).with_mistake("the same in every request", "new in each request"),
+        );
         let mut server = Server::start(store);
         for case in mistakes {
             println!("noticed: {}", case.verify(&mut server).expect_err("the mistake does harm"));
