@@ -74,7 +74,7 @@ fn ordinary_reviews(results: &Results, localize: &impl Fn(Text) -> String) -> St
     let times =
         [50, 95, 100].map(|percent| format!("{:.1} s", sorted[(sorted.len() * percent).div_ceil(100) - 1].seconds));
     let row = [sorted.len().to_string()].into_iter().chain(times).collect();
-    table(&[tr!("designs"), tr!("median"), tr!("95th percentile"), tr!("slowest")].map(localize), [row].into_iter())
+    table(&[tr!("designs"), tr!("median"), tr!("95th percentile"), tr!("slowest")].map(localize), [row])
 }
 
 fn design_reviews(results: &Results, localize: &impl Fn(Text) -> String) -> String {
