@@ -14,7 +14,7 @@ use locklab_i18n::{Text, tr};
 use locklab_scenario::FaultKind;
 use serde::Serialize;
 
-use super::standing::{Side, Tested};
+use super::standing::{Side, Tested, is_much_smaller};
 use crate::condition::Family;
 use crate::expected::Expected;
 use crate::failure::Failure;
@@ -220,11 +220,6 @@ pub(crate) fn has_same_faults(one: &Design, other: &Design) -> bool {
         }))
     };
     kinds(one) == kinds(other)
-}
-
-/// Returns whether a margin has lost over a quarter.
-pub(super) fn is_much_smaller(margin: u64, former: u64) -> bool {
-    4 * u128::from(margin) < 3 * u128::from(former)
 }
 
 /// Returns the largest fault that is harmless. A margin that runs do not confirm is zero.

@@ -3,7 +3,6 @@
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 
-use super::row::is_much_smaller;
 use crate::report::{Proviso, provisos};
 use crate::{Assessment, Review, Verdict};
 
@@ -104,4 +103,9 @@ impl Standing {
         };
         self.provisos.iter().find(is_further).filter(|_| other.verdict == Verdict::Safe).map(|it| &it.clause)
     }
+}
+
+/// Returns whether a margin has lost over a quarter.
+pub(super) fn is_much_smaller(margin: u64, former: u64) -> bool {
+    4 * u128::from(margin) < 3 * u128::from(former)
 }
