@@ -2,20 +2,21 @@
 //!
 //! A [`HolderRule`] derives the holders from a server's data, such as "the client whose token is in the key `lock`".
 //! A rule has a *layout* for each mode: the Redis *entry* (a key, field or member) that stands for a lease, and where
-//! its expiry is. A lock definition may *declare* the layout in its `holder:` section. [`Trials`] are short simulated
-//! runs of the lock, which fill in what is not declared and check the result.
+//! its expiry is. A lock definition may *declare* the layout in its `holder:` section. An [`Inference`] fills in what
+//! is not declared, and checks the result.
 
 use std::sync::Arc;
 
+use locklab_history::Mode;
 use locklab_history::time::Time;
 use locklab_history::wire::{Bytes, LockId};
-use locklab_history::{EventKind, Mode};
 use locklab_i18n::{Text, tr};
 use locklab_locks::dsl::Definition;
-use locklab_locks::{DeclaredLayout, EntryRule, ExpiryClock, HolderRule, Implementation, InferenceTrial, RuleMismatch};
+use locklab_locks::{EntryRule, ExpiryClock, HolderRule, Implementation};
 use locklab_scenario::{FaultKind, Scenario};
 
-use super::trials::{Evidence, Trials};
+use super::inference::{Inference, Inferred};
+use super::trials::TrialSettings;
 use super::{ClientPlan, NotApplicable, Plan};
 
 impl Plan {
@@ -27,7 +28,7 @@ impl Plan {
                 (Some(HolderRule::Session { key }), _) if !names_key(&self.lock.source, &key) => Err(tr!(
                     "a SQL lock is found by its key, so write {{key}} as a whole value in its statements, or set `key` to the id that they use"
                 )),
-                (None, Implementation::Interpreted(definition)) => self.infer_rule(scenario, &definition, index),
+                (None, Implementation::Interpreted(definition)) => self.infer_rule(scenario, definition, index),
                 (known, _) => Ok(known.unwrap_or(HolderRule::NoHolder)),
             };
             match rule {
@@ -53,7 +54,12 @@ impl Plan {
     }
 
     /// Infers the rule of the lock at `index`. The error tells the user why that failed and what to declare.
-    fn infer_rule(&mut self, scenario: &Scenario, definition: &Definition, index: usize) -> Result<HolderRule, Text> {
+    fn infer_rule(
+        &mut self,
+        scenario: &Scenario,
+        definition: Arc<Definition>,
+        index: usize,
+    ) -> Result<HolderRule, Text> {
         let params = &self.params[index];
         let uses = |client: &ClientPlan, mode| client.worker.locks.contains(&(LockId(index as u8), mode));
         // `None` for a client that uses both modes.
@@ -63,44 +69,19 @@ impl Plan {
             (_, false) => Some(Mode::Exclusive),
         };
         let modes: Vec<Option<Mode>> = self.clients.iter().map(only_mode).collect();
-        let mut trials = Trials::new(scenario, self, index);
-        // A lock that the simulator cannot run may still run live. If it declares its lease, use that without trials.
-        let mut run_trials = |mode, definition: &Definition| match trials.run_all(mode) {
-            Err(_) if definition.holder.layout(params).lease.is_some() => Ok(Evidence::default()),
-            result => result,
+        let inference = Inference {
+            definition,
+            params: params.clone(),
+            settings: TrialSettings::new(scenario, self, index),
+            has_readers: self.clients.iter().any(|client| uses(client, Mode::Shared)),
+            has_client_in_both_modes: modes.contains(&None),
         };
-        let writers = run_trials(Mode::Exclusive, definition)?;
-        let mut rule = EntryRule::new(Vec::new(), &params.nodes)
-            .with_inferred_layout(
-                Mode::Exclusive,
-                &definition.holder.layout(params),
-                &writers.acquisition,
-                &writers.trials,
-            )
-            .map_err(|mismatch| advice(mismatch, "holder", &definition.holder.layout(params), &writers))?;
-        let mut all_trials = writers.trials;
-        if let Some(shared) = &definition.shared
-            && self.clients.iter().any(|client| uses(client, Mode::Shared))
-        {
-            let readers = run_trials(Mode::Shared, shared)?;
-            let shared_advice = |mismatch| advice(mismatch, "shared holder", &shared.holder.layout(params), &readers);
-            rule = rule
-                .with_inferred_layout(
-                    Mode::Shared,
-                    &shared.holder.layout(params),
-                    &readers.acquisition,
-                    &readers.trials,
-                )
-                .map_err(shared_advice)?;
-            all_trials.extend_from_slice(&readers.trials);
-            // If a client uses both modes, its name does not tell the mode of a lease. Check that the entries do.
-            if modes.contains(&None) {
-                all_trials.iter().try_for_each(|trial| rule.check(trial)).map_err(shared_advice)?;
-            }
-        }
+        let Inferred { rule, lease_keys, uses_configured_key } = inference.result(&self.lock)?;
         let clock = if self.lock.reads_clock() { self.client_clock() } else { ExpiryClock::Server };
-        self.redirect_faults(index, &rule, &all_trials);
-        self.header.locks[index].lease_keys = rule.lease_keys(&all_trials);
+        if !uses_configured_key {
+            self.redirect_faults(index, &rule);
+        }
+        self.header.locks[index].lease_keys = lease_keys;
         Ok(HolderRule::Entries(EntryRule { modes, clock, ..rule }))
     }
 
@@ -112,15 +93,9 @@ impl Plan {
         ExpiryClock::Clients { offset: 0.clamp(min, max) }
     }
 
-    /// If the lock stores its lease under another key than the configured one, such as `lock:owner` for `lock`, makes
-    /// faults such as `evict = "lock"` target that key.
-    fn redirect_faults(&mut self, index: usize, rule: &EntryRule, trials: &[InferenceTrial]) {
+    /// Makes faults such as `evict = "lock"` target the key in which the lock stores its lease, such as `lock:owner`.
+    fn redirect_faults(&mut self, index: usize, rule: &EntryRule) {
         let name = &self.params[index].key;
-        let mut events = trials.iter().flat_map(|trial| &trial.history.events);
-        let is_name_used = events.any(|event| matches!(&event.kind, EventKind::Key { key, .. } if key == name));
-        if is_name_used {
-            return;
-        }
         let exclusive_layout = &rule.layouts[0];
         let Some(actual) = exclusive_layout.lease.key.as_literal() else { return };
         for fault in &mut self.faults {
@@ -135,33 +110,6 @@ impl Plan {
             }
         }
     }
-}
-
-/// Says why the holders are unknown and what to declare in `section`.
-fn advice(mismatch: RuleMismatch, section: &str, declared: &DeclaredLayout, evidence: &Evidence) -> Text {
-    let candidates = evidence.acquisition.declarations(&evidence.trials);
-    let lease = candidates.first().map_or("lease = {key} member {token}", String::as_str);
-    let declaration = match mismatch {
-        _ if declared.lease.is_some() => tr!(
-            "a `lease` that matches only while the lock is held, or the `expiry` that ends it. The present declaration does not fit"
-        ),
-        RuleMismatch::Undecided if !candidates.is_empty() => {
-            tr!("one of these: {lines}", lines = Text::list(candidates.iter().map(|line| format!("`{line}`"))))
-        }
-        RuleMismatch::Undecided | RuleMismatch::HolderWithoutLease | RuleMismatch::LeaseWithoutHolder => tr!(
-            "the entry that stands for one lease, such as `lease = {{key}} member {{token}}`, and `permits = N` for a semaphore. A bare counter does not identify its holders"
-        ),
-        RuleMismatch::UnseenExpiry | RuleMismatch::UnseenLease => tr!(
-            "`{lease}`, and where the end of the lease is stored, such as `expiry = {{key}} field deadline value {{until_ms}}`",
-            lease
-        ),
-    };
-    tr!(
-        "{reason} In the `{section}:` section of the lock definition, declare {declaration}.",
-        reason = mismatch.message(),
-        section,
-        declaration
-    )
 }
 
 /// Returns whether the SQL of a lock has its `key`, or the placeholder for it, as a whole string or argument.

@@ -19,6 +19,7 @@ mod fingerprint;
 mod header;
 mod holders;
 mod ineffective;
+mod inference;
 mod lock_spec;
 mod lost_sessions;
 mod model;

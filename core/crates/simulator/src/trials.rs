@@ -13,7 +13,7 @@ use locklab_history::time::{EPOCH, Span, Time};
 use locklab_history::wire::{ClientId, Command, LockId};
 use locklab_history::{ClientEvent, ClientStep, Event, EventKind, History, Mode};
 use locklab_i18n::{Text, tr};
-use locklab_locks::{Acquisition, InferenceTrial, Probe, TokenFormat, Undo};
+use locklab_locks::{Acquisition, InferenceTrial, LockSpec, Probe, TokenFormat, Undo};
 use locklab_scenario::{ClientSettings, Fault, FaultKind, FaultTime, KeyTemplate, Memory, Scenario};
 
 use super::{Model, Plan, Recorder, StepStatus, World};
@@ -38,35 +38,50 @@ pub(super) struct Evidence {
     pub trials: Vec<InferenceTrial>,
 }
 
-/// Runs the trials for one lock of a plan.
-pub(super) struct Trials<'a> {
-    plan: &'a Plan,
+/// What the trials of a lock take from a scenario.
+#[derive(PartialEq)]
+pub(super) struct TrialSettings {
     /// The common settings, without clients.
     base: Scenario,
+    /// The scenario's operator commands, all at the start.
+    commands: Vec<Fault>,
     permits: usize,
-    /// The time that an uncontended acquire takes. It is zero unless a command blocks, like `WAIT`.
-    latency: Span,
     /// Whether the scenario's owner tokens name a process, and so do not identify a client. The trials then change the
     /// client names in their histories, so that the inferred rule cannot rely on finding a name in a token.
     hides_names: bool,
 }
 
-impl<'a> Trials<'a> {
-    pub fn new(scenario: &Scenario, plan: &'a Plan, lock: usize) -> Trials<'a> {
+impl TrialSettings {
+    pub fn new(scenario: &Scenario, plan: &Plan, lock: usize) -> TrialSettings {
         let mut base = Scenario::new("trial", &plan.lock);
         (base.servers, base.lock) = (scenario.servers.clone(), scenario.lock.clone());
         (base.servers.clocks, base.servers.memory) = (Vec::new(), Memory::Available);
         base.lock.keys = vec![KeyTemplate::literal(&plan.params[lock].key)];
         (base.lock.retry, base.lock.backoff, base.lock.jitter) = (Span(1), Span::ZERO, Span::ZERO);
         let has_threads = scenario.clients.iter().any(|client| client.process.is_some());
-        let hides_names = has_threads && scenario.lock.token == TokenFormat::PerClient;
-        Trials {
-            plan,
+        let commands = plan.faults.iter().filter(|fault| matches!(fault.kind, FaultKind::Operator { .. }));
+        TrialSettings {
             base,
-            hides_names,
-            latency: Span::ZERO,
+            commands: commands.map(|fault| fault_at(Span::ZERO, fault.kind.clone())).collect(),
             permits: plan.header.locks[lock].permits.unwrap_or(1) as usize,
+            hides_names: has_threads && scenario.lock.token == TokenFormat::PerClient,
         }
+    }
+}
+
+/// Runs the trials of one lock.
+pub(super) struct Trials<'a> {
+    lock: &'a LockSpec,
+    settings: &'a TrialSettings,
+    /// The commands that each trial begins with.
+    setup: &'a [Fault],
+    /// The time that an uncontended acquire takes. It is zero unless a command blocks, like `WAIT`.
+    latency: Span,
+}
+
+impl<'a> Trials<'a> {
+    pub fn new(lock: &'a LockSpec, settings: &'a TrialSettings) -> Trials<'a> {
+        Trials { lock, settings, setup: &[], latency: Span::ZERO }
     }
 
     /// Runs all trials with holders in `mode`, or says why the lock cannot run at all.
@@ -132,8 +147,7 @@ impl<'a> Trials<'a> {
         if !waiting_times(&trial).is_empty() {
             return Ok(trial);
         }
-        let commands = self.plan.faults.iter().filter(|fault| matches!(fault.kind, FaultKind::Operator { .. }));
-        self.base.faults = commands.map(|fault| fault_at(Span::ZERO, fault.kind.clone())).collect();
+        self.setup = &self.settings.commands;
         self.run(self.with_holders(mode, 1, GAP))
     }
 
@@ -147,10 +161,10 @@ impl<'a> Trials<'a> {
             let capacity = (admitted <= holders).then_some(admitted);
             Ok::<_, Text>((trial, capacity))
         };
-        let (trial, capacity) = run(if mode == Mode::Shared { 2 } else { self.permits })?;
+        let (trial, capacity) = run(if mode == Mode::Shared { 2 } else { self.settings.permits })?;
         if capacity.is_none() && mode == Mode::Exclusive {
             // The lock may have more permits than it declares, so try again with more holders.
-            return run(self.permits + MAX_UNDECLARED_PERMITS);
+            return run(self.settings.permits + MAX_UNDECLARED_PERMITS);
         }
         Ok((trial, capacity))
     }
@@ -164,7 +178,7 @@ impl<'a> Trials<'a> {
 
     /// The contender waits until the holders release.
     fn run_handover(&self, mode: Mode, holders: usize) -> Result<InferenceTrial, Text> {
-        let ttl = self.base.lock.ttl;
+        let ttl = self.settings.base.lock.ttl;
         // The holders work for 4 ticks. The contender arrives after 1, and retries every 2.
         let tick = Span(ttl.0 / 16).max(gaps(holders + 1));
         let mut scenario = self.with_contender(mode, holders, Span(tick.0 * 4), tick);
@@ -175,7 +189,7 @@ impl<'a> Trials<'a> {
 
     /// The holders work for 2 TTLs. The contender arrives after 1.75, when the leases have expired or been renewed.
     fn run_long_work(&self, mode: Mode, holders: usize) -> Result<InferenceTrial, Text> {
-        let ttl = self.base.lock.ttl.0;
+        let ttl = self.settings.base.lock.ttl.0;
         self.run(self.with_contender(mode, holders, Span(ttl * 2), Span(ttl / 4 * 7)))
     }
 
@@ -220,7 +234,7 @@ impl<'a> Trials<'a> {
             .collect();
         let (mut refused_at, mut admitted_at) = (self.latency.as_millis(), self.max_lease_millis());
         let mut earliest = self.run_abandoned(mode, holders, &commands, admitted_at)?;
-        let ttl = self.base.lock.ttl.as_millis();
+        let ttl = self.settings.base.lock.ttl.as_millis();
         // A binary search that first tries the times around the TTL.
         while self.count_admitted(&earliest) > holders && admitted_at - refused_at > 1 {
             let likely =
@@ -237,7 +251,7 @@ impl<'a> Trials<'a> {
     /// Returns the milliseconds after which any lease has ended, even one with a hard-coded length or a wrong unit.
     fn max_lease_millis(&self) -> u64 {
         // Twice the TTL, times 1,000 in case the lock passes milliseconds where seconds are expected, plus one day.
-        self.base.lock.ttl.as_millis() * 2_000 + 86_400_000
+        self.settings.base.lock.ttl.as_millis() * 2_000 + 86_400_000
     }
 
     /// Returns the number of clients that entered the critical section without waiting for another.
@@ -254,7 +268,8 @@ impl<'a> Trials<'a> {
     fn with_holders(&self, mode: Mode, holders: usize, work: Span) -> Scenario {
         Scenario {
             clients: (0..holders).map(|id| self.client(id, mode, gaps(id), work)).collect(),
-            ..self.base.clone()
+            faults: self.setup.to_vec(),
+            ..self.settings.base.clone()
         }
     }
 
@@ -275,10 +290,10 @@ impl<'a> Trials<'a> {
                 reason
             )
         };
-        let mut plan = Plan::without_holder_rules(&scenario, &self.plan.lock).map_err(|error| failed(error.reason))?;
+        let mut plan = Plan::without_holder_rules(&scenario, self.lock).map_err(|error| failed(error.reason))?;
         plan.nodes.iter_mut().for_each(|node| node.lag = Span::ZERO);
         plan.time_limit = scenario.clients.iter().map(|client| client.starts + Span(scenario.lock.ttl.0 * 3)).max();
-        if self.hides_names {
+        if self.settings.hides_names {
             plan.header.clients.iter_mut().for_each(|client| client.name.insert_str(0, "hidden "));
         }
         let plan = Arc::new(plan);

@@ -219,3 +219,23 @@ fn a_lease_that_no_experiment_settles_is_unknown_until_it_is_declared() {
     let declared = run(&scenario(&format!("{lock}holder:\n  lease = b:{{key}} value *\n"), ""));
     assert_eq!(declared.header.locks[0].lease_keys, ["b:lock"]);
 }
+
+#[test]
+fn a_rule_does_not_depend_on_what_was_planned_before() {
+    let rules = |text: &String| {
+        let (scenario, lock) = load(text);
+        Plan::new(&scenario, &lock).map(|plan| (plan.holder_rules, plan.header.locks))
+    };
+    let texts = ["read-write", "semaphore", "two-deadlines"].map(|name| scenario(definition(name), "")).map(|text| {
+        let (other_key, other_ttl) = (text.replace("ttl = ", "key = 'other'\nttl = "), text.replace("'10s'", "'7s'"));
+        [with_readers(&text), other_key, other_ttl, text]
+    });
+    let in_sequence = Vec::from_iter(texts.as_flattened().iter().map(rules));
+    // More locks than the planner remembers.
+    let simple = scenario("acquire:\n  SETNX {key} {token} -> *: ignore\nrelease:\n  DEL {key}\n", "");
+    let others = Vec::from_iter((100..140).map(|ttl| simple.replace("'10s'", &format!("'{ttl}s'"))));
+    for (text, expected) in texts.as_flattened().iter().zip(in_sequence) {
+        assert!(others.iter().all(|other| rules(other).is_ok()));
+        assert_eq!(rules(text), expected, "{text}");
+    }
+}
