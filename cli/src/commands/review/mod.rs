@@ -28,6 +28,9 @@ pub fn review(args: &ReviewArgs, language: Language) -> Result<Exit, CliError> {
         return Err(CliError::input(tr!("--baseline is for the review of a design, and this is a lock"))
             .hint(tr!("to compare two locks: locklab compare old.lock new.lock")));
     }
+    if args.max_states.is_some() {
+        return Err(CliError::input(tr!("--max-states is for the review of a design, and this is a lock")));
+    }
     if selection.locks.len() > 1 {
         let locks = selection.locks.iter().map(ToString::to_string);
         let command = ["compare".to_owned()].into_iter().chain(locks).collect();

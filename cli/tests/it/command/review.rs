@@ -181,3 +181,10 @@ fn starter_definition_works_and_is_never_overwritten() {
     assert_eq!(review(&[file, "--faults", "holding"]).0, Some(0));
     assert_eq!(init().code, Some(2));
 }
+
+#[test]
+fn a_budget_of_states_is_refused_for_a_lock() {
+    let output = locklab(&["review", "v4", "--max-states", "1000"]);
+    assert_eq!((output.code, &*output.stdout), (Some(2), ""));
+    assert!(output.stderr.contains("--max-states is for the review of a design"), "{}", output.stderr);
+}
