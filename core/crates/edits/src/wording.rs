@@ -156,7 +156,7 @@ pub fn no_remedy(problem: Problem, design: &Design) -> Text {
 }
 
 /// Says what to do if the problem is a scheduled run that nobody did.
-pub fn missed_run(problem: Problem, design: &Design) -> Option<Text> {
+fn missed_run(problem: Problem, design: &Design) -> Option<Text> {
     (problem.symptom == Symptom::Harm(Harm::MissedRun) && design.is_scheduled_job()).then(|| {
         tr!("No lock brings back a run that was interrupted or skipped. If it may be missed, or the next run makes up \
              for it, say so with `skipped_run`.")

@@ -51,8 +51,6 @@ pub(super) fn scope(review: &Review) -> Vec<Text> {
 fn searches_cut_short(review: &Review) -> Option<Text> {
     let designs = review.reported().into_iter().map(|id| &review.assessments[id]).enumerate();
     let designs = Vec::from_iter(designs.filter(|(_, assessment)| !assessment.unfinished.is_empty()));
-    let unfinished = Vec::from_iter(designs.iter().flat_map(|(_, assessment)| &assessment.unfinished));
-    let conditions = Vec::from_iter(unfinished.iter().map(|(attack, _)| attack.condition()));
     let subjects = designs.iter().map(|(number, _)| match *number as u64 {
         0 => tr!("your design"),
         number => tr!("remedy {number}", number),
@@ -60,16 +58,16 @@ fn searches_cut_short(review: &Review) -> Option<Text> {
     let subjects = join_with_and(subjects.collect());
     let mut clause = tr!("The search of {subjects} was cut short", subjects);
     if let (0, current) = designs.first()? {
-        clause = tr!("{clause} {faults}", clause, faults = names(review, current, &conditions));
+        clause = tr!("{clause} {faults}", clause, faults = names(review, current));
     }
-    Some(match unfinished.iter().any(|(_, limit)| limit.is_some()) {
+    Some(match designs.iter().flat_map(|(_, assessment)| &assessment.unfinished).any(|(_, limit)| limit.is_some()) {
         true => tr!("{clause}, because its budget ran out, which `--max-states` raises.", clause),
         false => tr!("{result}.", result = clause),
     })
 }
 
 fn cut_short(review: &Review, assessment: &Assessment) -> Option<Text> {
-    let (bounds, faults) = (bounds(review, assessment)?, names(review, assessment, &assessment.cut_short()));
+    let (bounds, faults) = (bounds(review, assessment)?, names(review, assessment));
     Some(tr!("The model checker's search was for {bounds}. It was cut short {faults}.", bounds, faults))
 }
 
@@ -164,8 +162,9 @@ fn skipped_selection(review: &Review) -> Option<Text> {
         .then(|| tr!("Of the selected faults, these do not apply to your design: {names}.", names))
 }
 
-/// Names some conditions after "cut short", in the order of the review.
-fn names(review: &Review, assessment: &Assessment, conditions: &[Condition]) -> Text {
+/// Names the conditions under which a design's search was cut short, in the order of the review.
+fn names(review: &Review, assessment: &Assessment) -> Text {
+    let conditions = assessment.cut_short();
     if conditions.contains(&Condition::NoFault) {
         return tr!("even without a fault");
     }

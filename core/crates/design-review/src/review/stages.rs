@@ -47,10 +47,6 @@ impl Review {
 
     fn diagnose(&mut self) -> Resumable {
         self.judge(DesignId::Current)?;
-        // The design comes before its remedies in the budget.
-        if self.scope.is_detailed {
-            self.test_in_full(DesignId::Current)?;
-        }
         self.begin_advice();
         Continue(())
     }
