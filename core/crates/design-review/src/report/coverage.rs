@@ -1,7 +1,6 @@
 //! Says what the tests of a design covered.
 
 use locklab_compare::FailureMode;
-use locklab_edits::wording::join_with_and;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::Topology;
 use locklab_scenario::{Persistence, StatedKeys};
@@ -47,27 +46,29 @@ pub(super) fn scope(review: &Review) -> Vec<Text> {
     sentences
 }
 
-/// Says which designs had a search cut short, and how to go further. For the current one, it names the faults.
+/// Says which designs had a search cut short that the report needs, and how to go further. If that is only the current
+/// design, it names the faults.
 fn searches_cut_short(review: &Review) -> Option<Text> {
-    let designs = review.reported().into_iter().map(|id| &review.assessments[id]).enumerate();
-    let designs = Vec::from_iter(designs.filter(|(_, assessment)| !assessment.unfinished.is_empty()));
+    let searches = review.reported().into_iter().map(|id| review.needed_searches(&review.assessments[id]));
+    let designs = Vec::from_iter(searches.enumerate().filter(|(_, searches)| !searches.is_empty()));
     let subjects = designs.iter().map(|(number, _)| match *number as u64 {
         0 => tr!("your design"),
         number => tr!("remedy {number}", number),
     });
-    let subjects = join_with_and(subjects.collect());
+    let subjects = subjects.reduce(|earlier, later| tr!("{earlier} and of {later}", earlier, later))?;
     let mut clause = tr!("The search of {subjects} was cut short", subjects);
-    if let (0, current) = designs.first()? {
-        clause = tr!("{clause} {faults}", clause, faults = names(review, current));
+    if let [(0, searches)] = &designs[..] {
+        let conditions = Vec::from_iter(searches.iter().map(|(attack, _)| attack.condition()));
+        clause = tr!("{clause} {faults}", clause, faults = names(review, review.current(), &conditions));
     }
-    Some(match designs.iter().flat_map(|(_, assessment)| &assessment.unfinished).any(|(_, limit)| limit.is_some()) {
+    Some(match designs.iter().flat_map(|(_, searches)| searches).any(|(_, limit)| limit.is_some()) {
         true => tr!("{clause}, because its budget ran out, which `--max-states` raises.", clause),
         false => tr!("{result}.", result = clause),
     })
 }
 
 fn cut_short(review: &Review, assessment: &Assessment) -> Option<Text> {
-    let (bounds, faults) = (bounds(review, assessment)?, names(review, assessment));
+    let (bounds, faults) = (bounds(review, assessment)?, names(review, assessment, &assessment.cut_short()));
     Some(tr!("The model checker's search was for {bounds}. It was cut short {faults}.", bounds, faults))
 }
 
@@ -163,8 +164,7 @@ fn skipped_selection(review: &Review) -> Option<Text> {
 }
 
 /// Names the conditions under which a design's search was cut short, in the order of the review.
-fn names(review: &Review, assessment: &Assessment) -> Text {
-    let conditions = assessment.cut_short();
+fn names(review: &Review, assessment: &Assessment, conditions: &[Condition]) -> Text {
     if conditions.contains(&Condition::NoFault) {
         return tr!("even without a fault");
     }

@@ -6,6 +6,7 @@ use super::Review;
 use super::pending::{Resumable, wait_for};
 use crate::assessments::DesignId;
 use crate::attack::Attack;
+use crate::failure::Failure;
 use crate::lock_need::FAULTS_OF_THE_LOCK;
 use crate::task::{Depth, Task, Work};
 use crate::{Assessment, Condition};
@@ -46,16 +47,24 @@ impl Review {
 
     /// Shares what is left of the budget among the attacks under some conditions that have had the fewest states.
     pub(super) fn deepen(&self, design: DesignId, conditions: &[Condition]) -> Resumable {
-        let (assessment, budget) = (&self.assessments[design], self.scope.budget);
-        let is_due =
-            |attack: Attack| conditions.contains(&attack.condition()) && !assessment.open_properties(attack).is_empty();
-        let mut due = assessment.unfinished.clone();
-        due.retain(|(attack, limit)| limit.is_some() && is_due(*attack));
+        let (mut due, budget) = (unfinished(&self.assessments[design], conditions), self.scope.budget);
         let Some(had) = due.iter().filter_map(|(_, limit)| *limit).min() else { return Continue(()) };
         due.retain(|(_, limit)| *limit == Some(had));
         let Some(limit) = budget.deeper(self.effort, due.len(), had) else { return Continue(()) };
         let tasks = due.iter().map(|(attack, _)| Task { design, work: Work::ModelCheck(*attack, limit) });
         wait_for(tasks.take(TESTS_PER_BATCH).collect())
+    }
+
+    /// Returns the unfinished searches of a design that could change its verdict, or a cell of a detailed report. Only
+    /// those are deepened.
+    pub(crate) fn needed_searches(&self, assessment: &Assessment) -> Vec<(Attack, Option<usize>)> {
+        let failures = assessment.failures();
+        let conditions = match failures.iter().any(Failure::is_expected) {
+            _ if failures.is_empty() || (self.scope.is_detailed && !assessment.is_flawed()) => &self.conditions,
+            true => &[][..],
+            false => self.expected(),
+        };
+        unfinished(assessment, conditions)
     }
 
     /// Returns whether a design has had its runs and its attacks under some conditions.
@@ -81,4 +90,11 @@ impl Assessment {
     pub(crate) fn has_run(&self, condition: Condition, depth: Depth) -> bool {
         self.finding(condition).is_some_and(|it| !it.is_partial || (depth == Depth::Verdict && it.has_damage()))
     }
+}
+
+/// Returns the unfinished searches under some conditions that still have a property to check.
+fn unfinished(assessment: &Assessment, conditions: &[Condition]) -> Vec<(Attack, Option<usize>)> {
+    let mut searches = assessment.unfinished.clone();
+    searches.retain(|(it, _)| conditions.contains(&it.condition()) && !assessment.open_properties(*it).is_empty());
+    searches
 }
