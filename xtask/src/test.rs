@@ -4,7 +4,7 @@
 //! break. `--all` adds the other suites, and sets [`FULL_TIER`].
 //!
 //! The quick suite is plain `cargo test`. The slow, peer, live and browser suites share a build in which the simulation
-//! is optimized. Their own test targets have `test = false` in the manifest, and are selected by name.
+//! is optimized more. Their own test targets have `test = false` in the manifest, and are selected by name.
 
 use std::path::Path;
 use std::time::Instant;
@@ -16,7 +16,7 @@ use xshell::{Cmd, Shell, cmd};
 use crate::flags::Test;
 use crate::{setup, web};
 
-/// The environment variable that optimizes the simulation, with its value. See `[profile.dev]` in Cargo.toml.
+/// The environment variable that optimizes the simulation more, with its value. See `[profile.dev]` in Cargo.toml.
 const OPTIMIZED: (&str, &str) = ("CARGO_PROFILE_DEV_OPT_LEVEL", "2");
 
 /// The environment variable that makes random tests use their full number of inputs, and live tests run every scenario
