@@ -53,7 +53,8 @@ fn a_search_with_endless_polls_and_renewals_is_complete() {
 #[test]
 #[ignore = "slow; run by cargo xtask test slow"]
 fn a_report_blames_only_a_budget_that_ran_out() {
-    let settings = ["lock.kind=set-nx-ex ; ttl=10s ; lock.wait=3s ; servers.redis=sentinel ; resource.kind=stock"];
+    let settings =
+        ["lock.kind=set-nx-ex ; lock.wait=3s ; servers.redis=sentinel ; resource.kind=stock ; resource.initial=5"];
     complete_review(&DesignRequest::new(RunSpec::from(&design("lock, read, 100ms, write, unlock", &settings))));
 }
 
