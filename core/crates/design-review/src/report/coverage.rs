@@ -55,13 +55,17 @@ fn searches_cut_short(review: &Review) -> Option<Text> {
         0 => tr!("your design"),
         number => tr!("remedy {number}", number),
     });
-    let subjects = subjects.reduce(|earlier, later| tr!("{earlier} and of {later}", earlier, later))?;
+    let mut earlier = Vec::from_iter(subjects);
+    let last = earlier.pop()?;
+    let subjects = if earlier.is_empty() { last } else { tr!("{earlier} and {last}", earlier, last) };
     let mut clause = tr!("The search of {subjects} was cut short", subjects);
     if let [(0, searches)] = &designs[..] {
         let conditions = Vec::from_iter(searches.iter().map(|(attack, _)| attack.condition()));
         clause = tr!("{clause} {faults}", clause, faults = names(review, review.current(), &conditions));
     }
-    Some(match designs.iter().flat_map(|(_, searches)| searches).any(|(_, limit)| limit.is_some()) {
+    let needs_states = designs.iter().flat_map(|(_, searches)| searches).any(|(_, limit)| limit.is_some());
+    // A review that was stopped may have states left.
+    Some(match needs_states && review.stage == Stage::Done {
         true => tr!("{clause}, because its budget ran out, which `--max-states` raises.", clause),
         false => tr!("{result}.", result = clause),
     })
