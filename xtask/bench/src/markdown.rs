@@ -199,8 +199,8 @@ mod tests {
     #[test]
     fn the_pages_have_every_block() {
         let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs");
-        let names = ["machine", "design-reviews", "commands", "search", "redlock", "counterexamples", "growth"];
-        let blocks = names.map(|name| (name, String::new()));
+        let names = "machine ordinary-reviews design-reviews commands search redlock counterexamples growth";
+        let blocks = Vec::from_iter(names.split(' ').map(|name| (name, String::new())));
         for page in ["performance.md", "zh/performance.md"] {
             let text = fs::read_to_string(docs.join(page)).expect("the page is there");
             assert!(replace_blocks(&text, &blocks).is_ok(), "{page}");
