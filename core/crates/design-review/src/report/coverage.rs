@@ -55,9 +55,7 @@ fn searches_cut_short(review: &Review) -> Option<Text> {
         0 => tr!("your design"),
         number => tr!("remedy {number}", number),
     });
-    let mut earlier = Vec::from_iter(subjects);
-    let last = earlier.pop()?;
-    let subjects = if earlier.is_empty() { last } else { tr!("{earlier} and {last}", earlier, last) };
+    let subjects = Some(Vec::from_iter(subjects)).filter(|subjects| !subjects.is_empty())?;
     let mut clause = tr!("The search of {subjects} was cut short", subjects);
     if let [(0, searches)] = &designs[..] {
         let conditions = Vec::from_iter(searches.iter().map(|(attack, _)| attack.condition()));
