@@ -51,12 +51,14 @@ pub(super) fn scope(review: &Review) -> Vec<Text> {
 fn searches_cut_short(review: &Review) -> Option<Text> {
     let searches = review.reported().into_iter().map(|id| review.needed_searches(&review.assessments[id]));
     let designs = Vec::from_iter(searches.enumerate().filter(|(_, searches)| !searches.is_empty()));
+    if designs.is_empty() {
+        return None;
+    }
     let subjects = designs.iter().map(|(number, _)| match *number as u64 {
         0 => tr!("your design"),
         number => tr!("remedy {number}", number),
     });
-    let subjects = Some(Vec::from_iter(subjects)).filter(|subjects| !subjects.is_empty())?;
-    let mut clause = tr!("The search of {subjects} was cut short", subjects);
+    let mut clause = tr!("The search of {subjects} was cut short", subjects = Vec::from_iter(subjects));
     if let [(0, searches)] = &designs[..] {
         let conditions = Vec::from_iter(searches.iter().map(|(attack, _)| attack.condition()));
         clause = tr!("{clause} {faults}", clause, faults = names(review, review.current(), &conditions));

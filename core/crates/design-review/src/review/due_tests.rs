@@ -59,12 +59,13 @@ impl Review {
     /// those are deepened.
     pub(crate) fn needed_searches(&self, assessment: &Assessment) -> Vec<(Attack, Option<usize>)> {
         let failures = assessment.failures();
-        let conditions = match failures.iter().any(Failure::is_expected) {
-            _ if failures.is_empty() || (self.scope.is_detailed && !assessment.is_flawed()) => &self.conditions,
-            true => &[][..],
-            false => self.expected(),
-        };
-        unfinished(assessment, conditions)
+        if failures.is_empty() || (self.scope.is_detailed && !assessment.is_flawed()) {
+            unfinished(assessment, &self.conditions)
+        } else if failures.iter().any(Failure::is_expected) {
+            Vec::new()
+        } else {
+            unfinished(assessment, self.expected())
+        }
     }
 
     /// Returns whether a design has had its runs and its attacks under some conditions.
