@@ -32,6 +32,15 @@ jobs:
           go-version-file: examples/calls/go.mod
           cache-dependency-path: examples/calls/go.sum
       - run: cargo --locked xtask libraries calls
+  celery:
+    runs-on: ubuntu-latest
+    container: rust:1-bookworm
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - run: apt-get update
+      - run: apt-get install -y --no-install-recommends python3-venv redis-server
+      - run: cargo --locked xtask libraries celery
   fuzz:
     runs-on: ubuntu-latest
     container: rust:1-bookworm

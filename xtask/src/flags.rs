@@ -48,7 +48,7 @@ xflags::xflags! {
         cmd libraries {
             /// Review only these libraries or bugs (examples/bugs/bugs.json), and keep the results of the others.
             /// `defaults` measures how the libraries wait with their default settings, and `calls` plays the
-            /// scenarios in examples/calls with them.
+            /// scenarios in examples/calls with them. `celery` checks when Celery delivers a task again.
             repeated name: String
             /// Use the `locklab` in this directory instead of a release build.
             optional --bin-dir directory: PathBuf

@@ -20,6 +20,9 @@ const RECORDS: &str = "core/tests/it/data/libraries";
 /// The folders in `examples` that measure the libraries without `locklab`. Each names its record and its test module.
 const MEASUREMENTS: [&str; 2] = ["defaults", "calls"];
 
+/// The folders in `examples` whose `check.sh` fails if the skill is wrong about a queue.
+const QUEUES: [&str; 1] = ["celery"];
+
 /// A library, and the arguments of its review.
 struct Library {
     name: &'static str,
@@ -60,8 +63,9 @@ type Page = BTreeMap<String, String>;
 pub fn run(shell: &Shell, flags: &Libraries) -> anyhow::Result<()> {
     let bugs = scoreboard::bugs(shell)?;
     let names = LIBRARIES.map(|library| library.name);
-    let known: Vec<&str> =
-        names.into_iter().chain(MEASUREMENTS).chain(bugs.iter().filter_map(|bug| bug["id"].as_str())).collect();
+    let without_locklab = [&MEASUREMENTS[..], &QUEUES].concat();
+    let bug_ids = bugs.iter().filter_map(|bug| bug["id"].as_str());
+    let known: Vec<&str> = names.into_iter().chain(without_locklab.iter().copied()).chain(bug_ids).collect();
     for name in &flags.name {
         ensure!(
             known.contains(&name.as_str()),
@@ -73,7 +77,11 @@ pub fn run(shell: &Shell, flags: &Libraries) -> anyhow::Result<()> {
     for name in MEASUREMENTS.into_iter().filter(|name| is_selected(name)) {
         measure(shell, name)?;
     }
-    if !flags.name.is_empty() && flags.name.iter().all(|name| MEASUREMENTS.contains(&name.as_str())) {
+    for name in QUEUES.into_iter().filter(|name| is_selected(name)) {
+        let check = cmd!(shell, "sh examples/{name}/check.sh");
+        check.run().with_context(|| format!("failed to confirm what the skill says about {name}"))?;
+    }
+    if !flags.name.is_empty() && flags.name.iter().all(|name| without_locklab.contains(&name.as_str())) {
         return Ok(());
     }
     let bin_dir = match &flags.bin_dir {
