@@ -29,7 +29,7 @@ fn render(block: &Block, language: Language) -> Option<String> {
         Block::Title(text) => format!("# {}\n", plain(text)),
         Block::Heading(text) => format!("## {}\n", plain(text)),
         Block::Details { heading, body, is_open: false } => {
-            let summary = markup::escape(&heading.plain(language));
+            let summary = without_references(&heading.plain(language), markup::escape);
             format!("<details>\n<summary>{summary}</summary>\n\n{}\n</details>\n", body.markdown(language))
         }
         Block::Section { heading, body }
@@ -105,15 +105,36 @@ fn inline(text: &Inline, language: Language) -> String {
 
 /// Escapes everything outside code spans.
 fn escape(text: &str) -> String {
-    let prose = |text: &str| {
-        let special = ["\\", "*", "<", "`", "~", "&"].into_iter();
-        let text = special.fold(text.to_owned(), |text, char| text.replace(char, &format!("\\{char}")));
-        // An underscore inside a word, as in `renew_every`, cannot open emphasis.
-        let escape_underscore = |part: &str| match part.strip_suffix('_') {
-            Some(before) if !before.ends_with(char::is_alphanumeric) => format!("{before}\\_"),
-            _ => part.to_owned(),
-        };
-        text.split_inclusive('_').map(escape_underscore).collect::<String>().replace("](", "]\\(")
-    };
+    let prose = |text: &str| without_references(text, escape_prose);
     map_code_spans(&text.replace(['\n', '\r'], " "), prose, |code| format!("`{code}`"))
+}
+
+fn escape_prose(text: &str) -> String {
+    let special = ["\\", "*", "<", "`", "~", "&"].into_iter();
+    let text = special.fold(text.to_owned(), |text, char| text.replace(char, &format!("\\{char}")));
+    // An underscore inside a word, as in `renew_every`, cannot open emphasis.
+    let escape_underscore = |part: &str| match part.strip_suffix('_') {
+        Some(before) if !before.ends_with(char::is_alphanumeric) => format!("{before}\\_"),
+        _ => part.to_owned(),
+    };
+    text.split_inclusive('_').map(escape_underscore).collect::<String>().replace("](", "]\\(")
+}
+
+/// Escapes text, and keeps GitHub from notifying a user (`@name`) or an issue (`#12`, `GH-12`, a URL) that it names. A
+/// backslash does not prevent that, but a zero-width space does.
+fn without_references(text: &str, escape: fn(&str) -> String) -> String {
+    let is_reference = |at: &usize| {
+        let (before, after) = text.split_at(*at);
+        let follows = |mark: &str| {
+            at.checked_sub(mark.len())
+                .and_then(|start| before.get(start..))
+                .is_some_and(|it| it.eq_ignore_ascii_case(mark))
+        };
+        (follows("@") && after.starts_with(|first: char| first.is_ascii_alphanumeric()))
+            || (after.starts_with(|first: char| first.is_ascii_digit())
+                && ["#", "GH-", "/issues/", "/pull/"].into_iter().any(follows))
+    };
+    let cuts = text.char_indices().map(|(at, _)| at).filter(is_reference);
+    let bounds = Vec::from_iter([0].into_iter().chain(cuts).chain([text.len()]));
+    Vec::from_iter(bounds.windows(2).map(|part| escape(&text[part[0]..part[1]]))).join("&#8203;")
 }

@@ -167,3 +167,22 @@ fn a_line_that_the_terminal_breaks_counts_more_than_once() {
     assert!(unstyled(&doc, 100).starts_with('x'));
     assert_eq!(unstyled(&doc, 40), "For more details, add -v.\n");
 }
+
+#[test]
+fn markdown_mentions_no_user_and_no_issue() {
+    let text = "@ann, #12, GH-3, shop/app#4, github.com/a/b/pull/5, but not `@release` or # 1";
+    let mut doc = Document::default();
+    doc.title(text);
+    doc.details("@ann <b>", false, |doc| doc.paragraph("#7"));
+    expect![[r#"
+        # @&#8203;ann, #&#8203;12, GH-&#8203;3, shop/app#&#8203;4, github.com/a/b/pull/&#8203;5, but not `@release` or # 1
+
+        <details>
+        <summary>@&#8203;ann &lt;b&gt;</summary>
+
+        #&#8203;7
+
+        </details>
+    "#]]
+    .assert_eq(&doc.markdown(English));
+}
