@@ -150,6 +150,8 @@ fn search_ends_at_a_command_that_only_a_fault_reaches() {
 fn the_server_version_determines_the_available_commands() {
     for (command, without, with) in [
         ("'DELEX', KEYS[1], 'IFEQ', 'a'", ["7", "redis 8.2", "valkey 9.1"], "redis 8.4"),
+        ("'DELEX', KEYS[1], 'IFNE', 'a'", ["valkey 7.2", "valkey 9.0", "valkey 9.1"], "valkey 9.2"),
+        ("'SET', KEYS[1], 'a', 'IFNE', 'b'", ["redis 8.2", "valkey 8.1", "valkey 9.1"], "valkey 9.2"),
         ("'DELIFEQ', KEYS[1], 'a'", ["redis 7.0.15", "redis 8.8", "valkey 8.1"], "Valkey-9"),
         ("'SET', KEYS[1], 'a', 'IFEQ', 'b'", ["7.4", "redis 8.2", "valkey 8.0"], "valkey 8.1"),
     ] {

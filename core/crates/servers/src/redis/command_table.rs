@@ -20,6 +20,10 @@ impl Spec {
         if matches!(self.verb, Verb::Zrank | Verb::Zrevrank) && version.has(Feature::RankWithScore) {
             return count >= 3;
         }
+        // Valkey requires the condition.
+        if self.verb == Verb::Delex && matches!(version, Version::Valkey(..)) {
+            return count == 4;
+        }
         let arity = usize::from(self.arity.unsigned_abs());
         if self.arity < 0 { count >= arity } else { count == arity }
     }

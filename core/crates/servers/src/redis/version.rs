@@ -66,7 +66,7 @@ impl Version {
     pub(super) fn has(self, feature: Feature) -> bool {
         let (redis, valkey) = match feature {
             Feature::SetIfEqual => (Some((8, 4)), Some((8, 1))),
-            Feature::SetIfNotEqual | Feature::Delex => (Some((8, 4)), None),
+            Feature::SetIfNotEqual | Feature::Delex => (Some((8, 4)), Some((9, 2))),
             Feature::Delifeq => (None, Some((9, 0))),
             Feature::RankWithScore | Feature::BlockingInScripts | Feature::ShortestFloats => {
                 (Some((7, 2)), Some((7, 2)))
