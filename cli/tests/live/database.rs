@@ -5,6 +5,9 @@ use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::Stdio;
 
+use locklab_core::history::{Access, EventKind, History};
+use locklab_core::time::{Span, Time};
+
 use crate::cleanup::wait_until;
 use crate::support::{command, locklab_with, run_each_lock};
 
@@ -137,4 +140,20 @@ fn killed_run_cleans_up_postgresql() {
 fn processes_in(dir: &Path) -> usize {
     let all = glob::glob("/proc/[0-9]*/cwd").unwrap().flatten();
     all.filter(|cwd| fs::read_link(cwd).is_ok_and(|cwd| cwd.starts_with(dir))).count()
+}
+
+#[test]
+fn the_row_of_a_client_that_is_cut_off_stays_locked_on_postgresql() {
+    let scenario = include_str!("../../../core/tests/it/data/verdicts/row-lock-partition.toml");
+    let history = |options: &[&str]| {
+        let command = ["run", "-", "--set", "servers.keep_alive=2h", "--format", "history"];
+        let output = locklab_with(&[&command, options].concat(), &[], scenario.as_bytes());
+        History::from_jsonl(&output.stdout).expect(&output.stderr)
+    };
+    let (simulated, live) = (history(&[]), history(&["--live"]));
+    let is_read = |kind: &EventKind| matches!(kind, EventKind::Effect(effect) if effect.access == Access::Read);
+    let reads = Vec::from_iter(live.events.iter().filter(|it| is_read(&it.kind)).map(|it| it.at.since(Time::START)));
+    assert_eq!(reads, [Span::ZERO, Span::from_secs(7_200)]);
+    assert_eq!(live.events, simulated.events);
+    assert!(locklab_with(&["run", "-", "--live"], &[], scenario.as_bytes()).stdout.contains("PostgreSQL "));
 }

@@ -55,7 +55,6 @@ const INSUFFICIENT_PRIVILEGE: &str = "42501";
 /// A partitioned connection, kept open until the server's keepalive would detect the failure.
 #[derive(Debug)]
 struct PartitionedConnection {
-    until: Instant,
     _connection: PostgresConnection,
     /// The pid of its backend, if it has one.
     pid: Option<u32>,
@@ -77,7 +76,7 @@ pub struct LivePostgres {
     /// Opened in advance, so that connecting does not delay the run.
     spare_connections: BTreeMap<Option<ClientId>, PostgresConnection>,
     client_count: usize,
-    partitioned: Vec<PartitionedConnection>,
+    partitioned: Vec<(Instant, PartitionedConnection)>,
     /// The pids of blocked backends whose client has disconnected. They exit once they are granted the lock.
     orphaned: BTreeSet<u32>,
     sessions_opened: u32,
@@ -227,9 +226,16 @@ impl LivePostgres {
         Err(LiveError::connection(self.server.endpoint())(no_reply(text, IO_TIMEOUT)))
     }
 
+    /// Takes a client's connection, whose session lasts until that is dropped. Its next statement opens another.
+    fn abandon(&mut self, client: ClientId) -> Result<Option<PartitionedConnection>, LiveError> {
+        let pid = self.backend_pid(client)?;
+        let session = self.sessions.remove(&Some(client));
+        Ok(session.map(|session| PartitionedConnection { _connection: session.connection, pid }))
+    }
+
     /// Collects the replies of statements that are no longer blocked, and detects terminated sessions.
     fn poll_sessions(&mut self) -> Result<(), LiveError> {
-        self.partitioned.retain(|partitioned| partitioned.until > Instant::now());
+        self.partitioned.retain(|(until, _)| *until > Instant::now());
         let deadline = Instant::now() + IO_TIMEOUT;
         let mut finished = Vec::new();
         // An unblocked statement can unblock others, so repeat until all sessions without a reply are really blocked.
@@ -356,21 +362,16 @@ impl LiveService for LivePostgres {
         if keep_alive.is_zero() {
             return self.disconnect(client);
         }
-        let pid = self.backend_pid(client)?;
-        if let Some(session) = self.sessions.remove(&Some(client)) {
-            self.partitioned.push(PartitionedConnection {
-                until: Instant::now() + keep_alive,
-                _connection: session.connection,
-                pid,
-            });
-        }
+        let until = Instant::now() + keep_alive;
+        let connection = self.abandon(client)?;
+        self.partitioned.extend(connection.map(|connection| (until, connection)));
         self.poll_sessions()
     }
 
     fn records(&mut self, now: Time) -> Result<Records, LiveError> {
         self.end_sleeps(now)?;
-        let timed_out = self.partitioned.iter().filter(|partitioned| partitioned.until <= Instant::now());
-        let timed_out: Vec<u32> = timed_out.filter_map(|partitioned| partitioned.pid).collect();
+        let timed_out = self.partitioned.iter().filter(|(until, _)| *until <= Instant::now());
+        let timed_out: Vec<u32> = timed_out.filter_map(|(_, connection)| connection.pid).collect();
         // This poll closes the timed-out connections, so that their backends exit.
         self.poll_sessions()?;
         for pid in timed_out {
@@ -396,10 +397,8 @@ impl LiveService for LivePostgres {
             Some(pooler) if self.observer.has_advisory_locks() => pooler.next_connection_expiry(),
             _ => None,
         };
-        let next_timer = session_deadlines
-            .chain(self.partitioned.iter().map(|partitioned| partitioned.until))
-            .chain(connection_expiry)
-            .min();
+        let next_timer =
+            session_deadlines.chain(self.partitioned.iter().map(|(until, _)| *until)).chain(connection_expiry).min();
         // Convert to simulation time. A timer or expiry that is already due is polled after a short interval.
         let next_timer = next_timer.map(|at| {
             let remaining = at.saturating_duration_since(Instant::now()).as_micros();

@@ -5,6 +5,7 @@
 
 mod case;
 mod client;
+mod mysql;
 mod run;
 mod server;
 mod text;

@@ -15,7 +15,8 @@ start_mariadb() {
     # At its start, a server deletes the temporary tables in this folder, also those of other servers.
     options="$options --tmpdir=$PWD"
     mariadb-install-db $options --skip-test-db --auth-root-authentication-method=normal || return
-    /usr/sbin/mariadbd $options --socket="$PWD/data/socket" --bind-address=127.0.0.1 --port="$1" &
+    # The zone is that of Berlin, whose clocks change.
+    TZ=CET-1CEST,M3.5.0,M10.5.0/3 /usr/sbin/mariadbd $options --socket="$PWD/data/socket" --bind-address=127.0.0.1 --port="$1" &
     server=$!
     account="CREATE DATABASE shop; GRANT ALL ON shop.* TO ann@localhost IDENTIFIED BY 'open-sesame'"
     until mariadb --no-defaults -uroot -S data/socket -e "$account"; do kill -0 $server && sleep 0.1 || return; done

@@ -12,7 +12,9 @@ use super::{Design, keys, steps};
 impl Design {
     pub(super) fn lock_in_transaction(&mut self) {
         let loses_session = self.lock.is_session_scoped() && self.scenario.servers.database.pool_lifetime.is_some();
-        self.modify_lock(loses_session.then(|| built_in("advisory-xact")));
+        // MySQL's named locks all belong to the session.
+        let name = if self.scenario.uses_mysql() { "for-update" } else { "advisory-xact" };
+        self.modify_lock(loses_session.then(|| built_in(name)));
     }
 
     /// Turns the file's lock into a variant of itself, with the same settings, servers and lease.

@@ -55,6 +55,9 @@ pub fn instruction(current: &Design, design: &Design, edit: &Edit) -> Text {
         }
         Edit::RowOrder => tr!("update the rows in one order"),
         Edit::RepairLock(repair) => join_with_and(patches(repair)),
+        Edit::LockInTransaction if design.lock.uses_lock_table() => {
+            tr!("lock a row for the transaction (`SELECT … FOR UPDATE`), in place of the named lock")
+        }
         Edit::LockInTransaction => tr!("take the advisory lock for a transaction (`pg_advisory_xact_lock`)"),
         Edit::UnlockOnlyIfHeld => tr!("unlock only after a successful acquire"),
         Edit::Watchdog if design.ttl() > current.ttl() => {

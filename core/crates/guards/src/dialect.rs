@@ -49,6 +49,15 @@ impl Dialect {
         }
     }
 
+    /// Returns the definition of a column for the end of a lease, which starts as ended. In MySQL it holds UTC, which a
+    /// `timestamp` would convert from the session's time zone.
+    pub fn expiry_column(self, name: &str) -> String {
+        match self {
+            Dialect::Postgres => self.time_column(name),
+            Dialect::Mysql => format!("{name} datetime(3) NOT NULL DEFAULT '1970-01-01'"),
+        }
+    }
+
     /// Returns the definition of a column that starts as the time at which its row was inserted.
     pub fn time_column(self, name: &str) -> String {
         match self {

@@ -180,7 +180,7 @@ impl LockSpec {
     pub const SYNC_TIMEOUT: &str = "sync_timeout";
 
     /// The maximum length of a name in a scenario, and so of a custom lock's name.
-    pub const MAX_NAME_CHARS: usize = 24;
+    pub const MAX_NAME_CHARS: usize = 100;
 
     /// Creates a spec from the text of a lock definition.
     ///

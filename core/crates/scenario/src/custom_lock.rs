@@ -47,6 +47,15 @@ pub fn with_custom_lock(text: &str, lock: &LockSpec) -> Result<String, TomlError
     Ok(document.to_string())
 }
 
+/// Returns a scenario's source with another text of its lock definition, or `None` if `edit` changes none.
+pub fn with_edited_definition(text: &str, edit: impl FnOnce(&str) -> String) -> Option<String> {
+    let mut document: DocumentMut = text.parse().ok()?;
+    let definition = document.get_mut("lock")?.as_table_like_mut()?.get_mut("definition")?;
+    let old = definition.as_str()?;
+    *definition = toml_edit::value(Some(edit(old)).filter(|new| new != old)?);
+    Some(document.to_string())
+}
+
 /// Adds `[servers]` if the scenario has faults, clocks or links on servers that only its old lock implies. Their names
 /// then stay valid, and a run adapts them to `lock` as it would to a built-in one.
 fn with_servers_stated(text: &str, lock: &LockSpec) -> Option<String> {
@@ -84,7 +93,7 @@ mod tests {
             ("2 of us", "my-2-of-us"),
             ("", "my-"),
             ("订单", "my---"),
-            ("a-name-that-is-longer-than-any", "a-name-that-is-longer-th"),
+            (&"long-".repeat(21), &"long-".repeat(20)),
         ] {
             assert_eq!(&*parse_custom_lock("file", stem, DEFINITION).expect("valid definition").name, name);
             assert!(is_valid_name(name), "{stem}");

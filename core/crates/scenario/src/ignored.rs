@@ -164,7 +164,8 @@ impl IgnoreRules<'_> {
         let is_replaced = self.scenario.servers.topology.as_ref().is_some_and(|stated| *stated != self.topology);
         match key {
             // These belong to the data, whichever lock runs.
-            "isolation" => (!self.scenario.stores_in(ResourceStore::Database) && self.topology != Topology::Database)
+            "isolation" | "keep_alive" => (!self.scenario.stores_in(ResourceStore::Database)
+                && self.topology != Topology::Database)
                 .then_some(IgnoreReason::FeatureOff),
             "innodb_lock_wait_timeout" => (!self.scenario.uses_mysql()).then_some(IgnoreReason::FeatureOff),
             _ if self.uses_no_server() => Some(IgnoreReason::NotUsedByLock),

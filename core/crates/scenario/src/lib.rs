@@ -43,7 +43,7 @@ mod write;
 pub use comments::without_comments;
 pub use complete::{Completion, complete};
 pub use config::{Diagnostic, Diagnostics, FileErrors, Place, YEAR};
-pub use custom_lock::{parse_custom_lock, with_custom_lock};
+pub use custom_lock::{parse_custom_lock, with_custom_lock, with_edited_definition};
 pub use edit_kind::EditKind;
 pub use expectation::Expectation;
 pub use fault::{Fault, FaultKind, FaultTime, MessageDirection, Trigger};

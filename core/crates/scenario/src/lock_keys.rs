@@ -1,13 +1,16 @@
 //! Works out which lock keys each client of a scenario takes.
 
 use std::borrow::Cow;
+use std::ops::Range;
 use std::sync::Arc;
 
 use locklab_history::time::Span;
 use locklab_history::wire::{Command, LockId};
 use locklab_history::{CellId, ClientStep};
+use locklab_i18n::{Text, tr};
+use locklab_locks::LockSpec;
 
-use crate::{ClientSettings, Fault, FaultKind, KeyTemplate, Placeholder, Scenario};
+use crate::{ClientSettings, Fault, FaultKind, KeyTemplate, LockSettings, Placeholder, Scenario};
 
 impl Scenario {
     /// Returns the scenario as it runs: its keys are [those that the servers see](Scenario::expanded_keys), also
@@ -69,6 +72,23 @@ impl Scenario {
     /// Iterates over the keys that a client's steps use, as the scenario writes them.
     pub fn keys_of<'a>(&'a self, client: &'a ClientSettings) -> impl Iterator<Item = &'a KeyTemplate> {
         client.keys_in(&self.lock.keys)
+    }
+
+    /// Says who shares each key that has no placeholder, as a clause. The user's own key may well have one.
+    pub fn describe_constant_keys(&self, lock: &LockSpec) -> Option<Text> {
+        let groups = self.client_groups();
+        let keys = self.lock.keys.iter().filter(|key| !lock.is_no_op() && key.is_literal());
+        let clauses = keys.filter_map(|key| {
+            let takes_it = |members: &Range<usize>| self.keys_of(&self.clients[members.start]).any(|it| it == key);
+            let names = Vec::from_iter(groups.iter().filter(|(_, members)| takes_it(members)).map(|(name, _)| *name));
+            let (is_only_lock, key) = (names.len() == groups.len() && self.lock.keys.len() == 1, key.to_string());
+            (!names.is_empty()).then(|| match is_only_lock {
+                true if key == LockSettings::DEFAULT_KEY => tr!("all requests share one lock"),
+                true => tr!("all requests share the one lock key `{key}`", key),
+                false => tr!("all requests of {names} share the one lock key `{key}`", names, key),
+            })
+        });
+        clauses.reduce(|earlier, later| tr!("{earlier}, and {later}", earlier, later))
     }
 
     /// Returns a key as one client takes it: with the name of its cell in the place of `{cell}`.

@@ -13,7 +13,7 @@ use locklab_servers::database::{DatabaseConfig, Engine};
 use locklab_servers::etcd;
 use locklab_servers::zookeeper::SessionBounds;
 
-use crate::Scenario;
+use crate::{ResourceStore, Scenario};
 
 /// The limits that a scenario can set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -101,6 +101,13 @@ impl Scenario {
     pub fn row_wait_limit(&self, lock: &LockSpec) -> Option<Span> {
         let has_transactions = self.has_step(ClientStep::Begin) || lock.is_transaction_scoped();
         (self.uses_mysql() && has_transactions).then_some(self.servers.limits.innodb_lock_wait_timeout)
+    }
+
+    /// Returns whether a client can keep something locked in a database for as long as its session lasts.
+    pub fn locks_in_session(&self, lock: &LockSpec) -> bool {
+        let takes_lock = self.clients.iter().any(|client| self.keys_of(client).next().is_some());
+        (takes_lock && (lock.is_session_scoped() || lock.is_transaction_scoped()))
+            || (self.stores_in(ResourceStore::Database) && self.has_step(ClientStep::Begin))
     }
 
     /// States the limit on a wait for a row in MySQL, as a clause.

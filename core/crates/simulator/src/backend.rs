@@ -179,6 +179,8 @@ pub enum DatabaseAction<'a> {
     Execute(Option<ClientId>, &'a Command),
     /// A client's connection closes.
     Disconnect(ClientId),
+    /// A client's connection is cut unnoticed. Its session stays until `keep_alive` has passed.
+    Partition(ClientId),
     /// A timer is due, such as the check for a deadlock.
     FireTimers,
 }

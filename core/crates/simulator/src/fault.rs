@@ -232,9 +232,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             Recovery::Heal(from, to) => self.links(from, to).into_iter().try_for_each(|(from, to)| self.heal(from, to)),
             Recovery::EndStarvation(client) => self.starve_renewal(client, false).map(drop),
             Recovery::AcceptWrites(node) => self.refuse_writes(node, None).map(drop),
-            Recovery::EndSession(client, node) => {
-                self.break_connection(client, Machine::Node(node), DisconnectKind::Reset)
-            }
+            Recovery::EndSession(client, peer) => self.break_connection(client, peer, DisconnectKind::Reset),
             Recovery::EndDrift(machine) => self.set_drift(machine, self.initial_drift(machine)),
             Recovery::EndSlowdown(machine) => {
                 self.set_slowdown(machine, Span::ZERO);

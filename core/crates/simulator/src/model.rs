@@ -482,6 +482,7 @@ impl DatabaseAction<'_> {
         let action = match self {
             DatabaseAction::Execute(client, command) => Action::Execute(client, command),
             DatabaseAction::Disconnect(client) => Action::Disconnect(client),
+            DatabaseAction::Partition(client) => Action::Partition(client),
             DatabaseAction::FireTimers => Action::Expire,
         };
         action.apply_to(database, database_time(now)).into()

@@ -43,12 +43,13 @@ impl<B: Backend, S: Sink> World<B, S> {
     pub(super) fn silence(&mut self, client: ClientId, peer: Machine) {
         let is_broken = self.is_down(peer);
         self.client(client).silent_links.push(SilentLink { peer, is_broken });
-        let keep_alive = self.plan.database_settings.keep_alive;
-        if let Machine::Node(node) = peer
-            && self.plan.topology == Topology::Database
-            && keep_alive > Span::ZERO
-        {
-            self.queue.push(self.now + keep_alive, Rank::FAULT, Pending::Recovery(Recovery::EndSession(client, node)));
+        let keep_alive = self.plan.data.keep_alive;
+        let is_database = match peer {
+            Machine::Node(_) => self.plan.topology == Topology::Database,
+            _ => self.plan.has_session_with(peer),
+        };
+        if is_database && keep_alive > Span::ZERO {
+            self.queue.push(self.now + keep_alive, Rank::FAULT, Pending::Recovery(Recovery::EndSession(client, peer)));
         }
     }
 
@@ -57,10 +58,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         let links = &mut self.client(client).silent_links;
         let Some(index) = links.iter().position(|link| link.peer == peer) else { return Ok(()) };
         let is_broken = links.remove(index).is_broken;
-        if let Machine::Node(node) = peer {
-            let session_end = Recovery::EndSession(client, node);
-            self.queue.retain(|item| !matches!(item, Pending::Recovery(recovery) if *recovery == session_end));
-        }
+        let session_end = Recovery::EndSession(client, peer);
+        self.queue.retain(|item| !matches!(item, Pending::Recovery(recovery) if *recovery == session_end));
         if is_broken {
             return self.break_connection(client, peer, DisconnectKind::Reset);
         }
@@ -120,7 +119,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         match peer {
             Machine::Node(node) => self.handle_disconnect(client, node, kind),
-            Machine::Resource => self.receive_database_close(client),
+            Machine::Resource => self.receive_database_close(client, kind),
             Machine::Client(_) | Machine::ThirdParty => Ok(()),
         }
     }

@@ -332,7 +332,7 @@ fn database_settings(scenario: &Scenario, data: &DataPlan) -> database::Database
         Some(lifetime) => database::ConnectionMode::Pooled { lifetime },
         None => database::ConnectionMode::Direct,
     };
-    database::DatabaseConfig { connection_mode, keep_alive: settings.keep_alive, ..data.database_config() }
+    database::DatabaseConfig { connection_mode, ..data.database_config() }
 }
 
 /// Rejects a quorum lock in a scenario that was written for a master and its replicas, and has not been through

@@ -38,7 +38,7 @@ pub(super) enum Pending {
     /// A slow resource or third party executes a request that arrived earlier.
     SlowRequest { to: Machine, request: DataRequest },
     /// The data's own database ends a session, after the slow requests in it.
-    SlowClose(ClientId),
+    SlowClose(ClientId, DisconnectKind),
     /// The database completes the statement of this request for work.
     EndOfWork(DataRequest),
     /// A replica applies its master's stream. `values` are those of the colocated cells at that point.
@@ -197,7 +197,7 @@ pub(super) enum Recovery {
     EndStarvation(ClientId),
     AcceptWrites(NodeId),
     /// A database gives up on the session of a silently partitioned client.
-    EndSession(ClientId, NodeId),
+    EndSession(ClientId, Machine),
 }
 
 /// A client's link on which all packets are dropped.
@@ -457,7 +457,7 @@ impl Shard {
 }
 
 /// The way a connection ends.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum DisconnectKind {
     /// The client closed it or crashed, and the server is notified.
     Closed,

@@ -340,7 +340,8 @@ impl<S: Sink> World<Model, S> {
             Pending::ResourceRequest { to: _, request } | Pending::SlowRequest { to: _, request } => {
                 self.hash_data_request(request, hasher)
             }
-            Pending::CloseDatabase(client) | Pending::SlowClose(client) => client.hash(hasher),
+            Pending::CloseDatabase(client) => client.hash(hasher),
+            Pending::SlowClose(client, kind) => (client, kind).hash(hasher),
             Pending::DatabaseDeadline => {}
             Pending::EndOfWork(request) => self.hash_data_request(request, hasher),
             Pending::Replicate { replica, up_to, values } => {

@@ -318,8 +318,8 @@ impl<B: Backend, S: Sink> World<B, S> {
             }
             Pending::ResourceRequest { to, request } => self.receive_data_request(to, request),
             Pending::SlowRequest { to, request } => self.handle_data_request(to, &request),
-            Pending::CloseDatabase(client) => self.receive_database_close(client),
-            Pending::SlowClose(client) => self.end_database_session(client),
+            Pending::CloseDatabase(client) => self.receive_database_close(client, DisconnectKind::Closed),
+            Pending::SlowClose(client, kind) => self.end_database_session(client, kind),
             Pending::DatabaseDeadline => self.drive_database(DatabaseAction::FireTimers),
             Pending::EndOfWork(request) => {
                 self.end_work(&request);

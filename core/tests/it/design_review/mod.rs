@@ -11,6 +11,7 @@ mod one_verdict;
 mod own_system;
 mod progress;
 
+mod real_systems;
 mod relations;
 mod remedies;
 mod report;

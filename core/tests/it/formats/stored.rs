@@ -151,3 +151,11 @@ fn a_code_opens_although_its_scenario_or_lock_is_gone() {
 
     assert!(ScenarioSource::built_in("compare/stock").is_err() && find_lock("at-least-for").is_err());
 }
+
+#[test]
+fn a_code_opens_although_its_definition_has_a_placeholder_without_braces() {
+    // It has `SET {key} token` and `DEL key`.
+    let code = "L1-AT2OQWoCQRBFlSSbPsWnl8Essh1IIJAhi4RkkSwEkTDMlFB0W43dJSrD3MUDeBTxCl7FaRVrVfXq8_8fPiRtWA5DZfWEF1i1pvZMov0xaSHV_Izf7AirEF3en5NFNzUTH2o3NY6lyTQsY7KmoRkLKwfJzFpT1YslRyoM-vkt_9A62nTQ4EjwPUY5Rqvq_1OHp1f8fBYQWusIwr5AJI0bE8lTla4WHzeLXv54UZ8f7-UXem5y6H0uMxjcbY-7fXECSM9a-g";
+    let code = code.parse().unwrap();
+    assert_eq!(replay(&code).verify_replay(&code), None);
+}

@@ -103,3 +103,43 @@ fn sorted_keys_cannot_deadlock() {
         assert_eq!(check(&run.history).verdict(Property::NoDeadlock).is_violated(), !sorts);
     }
 }
+
+#[test]
+fn a_key_may_be_called_like_a_mode() {
+    for (step, is_shared) in [("shared", false), ("shared shared", true), ("exclusive", false)] {
+        let text = format!(
+            "title = 't'\nlock = {{ kind = 'redisson-read-write', keys = ['exclusive', 'shared'] }}\n\
+             client = [{{ name = 'A', steps = ['lock {step}', 'read', 'unlock {step}'] }}]"
+        );
+        let scenario = support::scenario("test", &text);
+        assert_eq!(keys_of_clients(&scenario), [step.split(' ').next().unwrap()]);
+        assert_eq!(scenario.first_reader().is_some(), is_shared);
+        assert_eq!(support::scenario("test", &scenario.to_toml()), scenario);
+    }
+}
+
+#[test]
+fn long_names_run_and_an_error_names_the_one_rule_that_is_broken() {
+    let file = |key: &str, name: &str| {
+        format!(
+            "title = 't'\nlock = {{ kind = 'token-lua', key = \"{key}\" }}\nresource.name = 'r{name}'\n\
+             client = [{{ name = '{name}', count = 2, work = '1s' }}]"
+        )
+    };
+    let (key, name) = ("k".repeat(500), "N".repeat(99));
+    let history = support::run(&support::scenario("test", &file(&key, &name)), "token-lua").history;
+    assert_eq!(check(&history).violated().count(), 0);
+    for (key, name, rule) in [
+        (&*format!("{key}k"), "A", "allowed: 1 to 500 characters\n"),
+        ("my lock", "A", "allowed: a key without spaces\n"),
+        ("k", &*format!("{name}N"), "allowed: 1 to 100 characters\n"),
+        ("k", "app.Job", "allowed: ASCII letters, digits, - and _\n"),
+        ("k", "1st", "allowed: a name that begins with a letter\n"),
+        (r"App\Jobs\Sync", "A", "use single quotes"),
+        (r"App\tasks", "A", "use single quotes"),
+        (r"App\users", "A", "use single quotes"),
+    ] {
+        let message = error(&file(key, name)) + "\n";
+        assert!(message.contains(rule), "{message}");
+    }
+}

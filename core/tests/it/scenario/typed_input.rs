@@ -188,7 +188,8 @@ fn a_key_that_looks_like_a_placeholder_is_not_a_constant() {
 #[test]
 fn the_hint_for_an_unknown_placeholder_leads_to_a_key_for_each_user() {
     let error = only_error(&with(&["key=lock:{userId}"]));
-    assert!(error.contains("`name = \"userId\"`") && error.contains("the same for all requests"), "{error}");
+    assert!(error.contains("`name = \"userId\"`") && error.contains("one key for all requests"), "{error}");
+    assert!(error.contains("write `{client}`"), "{error}");
     assert!(!scenario("typed", &with(&["key=lock:{userId}", "resource.name=userId"])).lock.keys[0].is_literal());
 }
 

@@ -1,6 +1,8 @@
 //! What lets a code from an earlier release open with the run that it was made from.
 
 use locklab_history::History;
+use locklab_locks::dsl::quote_bare_placeholders;
+use locklab_scenario::with_edited_definition;
 
 use super::{Checksum, ReplayCode, ScenarioRef};
 
@@ -23,8 +25,14 @@ const FORMER_SCENARIOS: [(&str, &str); 11] = [
 ];
 
 impl ScenarioRef {
-    /// Embeds a former built-in scenario in place of its name.
-    pub(super) fn migrated(self) -> ScenarioRef {
+    /// Embeds a former built-in scenario in place of its name, and quotes the words of a lock definition that
+    /// `83f6ae26b` took for text without that.
+    pub(super) fn migrated(mut self) -> ScenarioRef {
+        if let ScenarioRef::Embedded { text, .. } = &mut self
+            && let Some(quoted) = with_edited_definition(text, quote_bare_placeholders)
+        {
+            *text = quoted;
+        }
         let is_meant = |(name, text): &&(&str, &str)| *name == self.name() && ScenarioRef::built_in(name, text) == self;
         match FORMER_SCENARIOS.iter().find(is_meant) {
             Some(&(name, text)) => ScenarioRef::Embedded { name: name.to_owned(), text: text.to_owned() },

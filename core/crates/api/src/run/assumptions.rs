@@ -21,8 +21,8 @@ pub(super) fn relied_on(scenario: &Scenario, lock: &LockSpec, history: &History,
         && has_fault(|kind| {
             matches!(kind, FaultKind::Failover { .. } | FaultKind::Promote { .. } | FaultKind::Down { .. })
         });
-    let loses_session = (lock.is_session_scoped() || lock.is_transaction_scoped())
-        && has_fault(|kind| matches!(kind, FaultKind::Partition { .. }));
+    let loses_session =
+        scenario.locks_in_session(lock) && has_fault(|kind| matches!(kind, FaultKind::Partition { .. }));
     let mut fenced = scenario.resources.iter().enumerate().filter(|(_, it)| it.guard_for(lock).checks_tokens());
     let fences_reads =
         fenced.any(|(index, _)| !stated.resource_has(index, "fence_reads")) && steps().any(|step| step.is_read());
@@ -51,6 +51,9 @@ pub(super) fn relied_on(scenario: &Scenario, lock: &LockSpec, history: &History,
     let goes_on = scenario.clients.iter().any(|client| client.steps.iter().filter(|it| it.is_effect()).count() > 1);
     let stops = tr!("a client stops if its update is rejected");
     add("on_write_rejected", goes_on && reacts_by_default("on_write_rejected"), stops);
+    if let Some(shared) = scenario.describe_constant_keys(lock) {
+        add("key", scenario.clients.len() > 1, shared);
+    }
     clauses
 }
 

@@ -152,8 +152,7 @@ fn defaults(current: &Design, fixed: &Design, stated: &StatedKeys) -> Vec<Text> 
     let stops = fixed.takes_lock()
         && lockers.any(|(id, it)| !stated.client_has(id, "on_acquire_failure") && it.on_acquire_error.is_none());
     clauses.extend(stops.then(|| tr!("a client stops if locking fails")));
-    let has_session = fixed.takes_lock() && (fixed.lock.is_session_scoped() || fixed.lock.is_transaction_scoped());
-    if has_session && !stated.contains("servers", "keep_alive") {
+    if fixed.scenario.locks_in_session(&fixed.lock) && !stated.contains("servers", "keep_alive") {
         clauses.push(tr!("the database notices a lost client at once"));
     }
     match current.topology() {

@@ -1,13 +1,13 @@
 //! Says what the tests of a design covered.
 
 use locklab_compare::FailureMode;
+use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::Topology;
 use locklab_scenario::{Persistence, StatedKeys};
 use locklab_simulator::Plan;
 
 use super::risk::mode_names;
-use super::sharing::fixed_keys;
 use super::wording::{database_name, join_with_or, list};
 use crate::attack::Attack;
 use crate::condition::Group;
@@ -33,11 +33,17 @@ pub(super) fn scope(review: &Review) -> Vec<Text> {
     ];
     let untested = Vec::from_iter(untested.into_iter().flatten());
     sentences.extend((!untested.is_empty()).then(|| tr!("Not tested: {cases}.", cases = untested)));
-    let keys = fixed_keys(design).filter(|_| review.verdict(review.current()) != Verdict::Broken);
+    let keys = design.scenario.describe_constant_keys(&design.lock);
+    let keys = keys.filter(|_| review.verdict(review.current()) != Verdict::Broken);
     sentences.extend(keys.map(|clause| tr!("{result}.", result = clause.capitalized())));
     let keeps_key = design.minimum_hold().is_some() && !design.is_scheduled_job();
     let latest = fixed.runnable().and_then(|test_bed| test_bed.next_run()).filter(|_| keeps_key);
     sentences.extend(latest.map(|latest| tr!("All requests for one run start within {latest}.", latest)));
+    let has_keep_alive = design.scenario.servers.database.keep_alive > Span::ZERO;
+    sentences.extend(
+        (!fixed.is_flawed() && !has_keep_alive && design.scenario.locks_in_session(&design.lock))
+            .then(|| tr!("The tests assume that the database notices a lost client at once (`keep_alive`).")),
+    );
     sentences.extend(searches_cut_short(review));
     sentences.extend(skipped_selection(review));
     if matches!(review.verdict(review.current()), Verdict::Safe | Verdict::NotJudged) {

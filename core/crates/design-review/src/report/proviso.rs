@@ -2,9 +2,11 @@
 
 use locklab_checker::Action;
 use locklab_edits::{Design, can_repeat, effect_steps};
-use locklab_history::{ClientStep, UpdateRule};
+use locklab_history::{ClientStep, Mode, UpdateRule};
 use locklab_i18n::{Text, tr};
+use locklab_locks::LockSpec;
 use locklab_scenario::{ResourceSettings, SkippedRun};
+use locklab_servers::database::Engine;
 
 use super::unjudged;
 use super::wording::data_name;
@@ -33,7 +35,8 @@ pub(crate) fn provisos(assessment: &Assessment) -> Vec<Proviso> {
     let read = outdated_input(assessment).or_else(|| read_before_atomic_update(assessment));
     let design = &assessment.design;
     let premises = assessment.failed_premises().into_iter().map(|premise| denial(premise, design));
-    premises.chain(read).chain(finite_deliveries(assessment)).chain(same_row(design)).chain(last_item(design)).collect()
+    let of_file = [finite_deliveries(assessment), same_row(design), last_item(design), foreign_key(design)];
+    premises.chain(read).chain(of_file.into_iter().flatten()).collect()
 }
 
 /// A test that assumes more than the file says has failed.
@@ -156,6 +159,51 @@ fn same_row(design: &Design) -> Option<Proviso> {
             other
         ),
     })
+}
+
+/// For a foreign key, InnoDB share-locks the parent of each inserted row. Two transactions that have both inserted then
+/// deadlock when they lock that parent. The model has no foreign keys.
+fn foreign_key(Design { scenario, lock, .. }: &Design) -> Option<Proviso> {
+    let in_mysql = |cell| scenario.cell(cell).filter(|(_, it)| it.engine == Engine::Mysql).map(|(name, _)| name);
+    let (child, parent) = scenario.clients.iter().find_map(|client| {
+        transactions(&client.steps, lock).find_map(|steps| {
+            steps.iter().enumerate().find_map(|(index, step)| {
+                let child = step.cell(client.cell).filter(|_| matches!(step, ClientStep::Insert { .. }))?;
+                let parent = scenario.parent_of(child)?;
+                let locks_parent = |step: &ClientStep| {
+                    let locks_row = step.is_update() || matches!(step, ClientStep::Read { for_update: true, .. });
+                    locks_row && step.cell(client.cell) == Some(parent)
+                };
+                // A lease can end early, and so does not count.
+                let excludes_others = |step: &ClientStep| {
+                    let ClientStep::Lock { slot, .. } = step else { return false };
+                    let (key, mode) = client.locks[usize::from(*slot)];
+                    let key = scenario.key_of(key, client);
+                    let is_shared = key.placeholders().all(|it| scenario.cell_named(it.name()) == Some(parent));
+                    lock.is_transaction_scoped() && mode == Mode::Exclusive && is_shared
+                };
+                let is_locked = steps[..index].iter().any(|it| locks_parent(it) || excludes_others(it));
+                in_mysql(child).zip(in_mysql(parent)).filter(|_| !is_locked && steps[index..].iter().any(locks_parent))
+            })
+        })
+    })?;
+    Some(Proviso {
+        topic: "foreign-key",
+        margin: None,
+        clause: tr!("`{child}` has no foreign key to `{parent}`", child, parent),
+        hint: tr!(
+            "With a foreign key, two such transactions deadlock in MySQL. Put `read {parent} for-update` before the insert.",
+            parent
+        ),
+    })
+}
+
+/// Iterates over the steps of each transaction, which `begin` or a lock of a transaction starts.
+fn transactions<'a>(steps: &'a [ClientStep], lock: &'a LockSpec) -> impl Iterator<Item = &'a [ClientStep]> {
+    let is_own = lock.is_transaction_scoped();
+    let ends = move |it: &ClientStep| *it == ClientStep::Commit || (is_own && matches!(it, ClientStep::Unlock { .. }));
+    let begins = move |it: &ClientStep| *it == ClientStep::Begin || (is_own && matches!(it, ClientStep::Lock { .. }));
+    steps.split(ends).filter_map(move |steps| Some(&steps[steps.iter().position(begins)?..]))
 }
 
 /// An empty stock refuses a repeated request that a larger one would serve twice.

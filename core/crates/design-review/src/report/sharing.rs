@@ -1,6 +1,4 @@
-//! Says which requests share a lock key, and which data the requests of a test shared.
-
-use std::ops::Range;
+//! Asks for the lock key, and says which data the requests of a test shared.
 
 use locklab_edits::Design;
 use locklab_edits::wording::join_with_and;
@@ -10,23 +8,6 @@ use locklab_scenario::{KeyTemplate, Placeholder, Scenario};
 
 use crate::Trial;
 use crate::test_case::{Rival, SharedCell};
-
-/// Says who shares a key that has no placeholder, if the design takes one. The user's own key may well have one.
-pub(super) fn fixed_keys(design: &Design) -> Option<Text> {
-    let (scenario, groups) = (&design.scenario, design.scenario.client_groups());
-    let keys = scenario.lock.keys.iter().filter(|key| design.takes_lock() && key.is_literal());
-    let clauses = Vec::from_iter(keys.filter_map(|key| {
-        let takes_it = |members: &Range<usize>| scenario.keys_of(&scenario.clients[members.start]).any(|it| it == key);
-        match Vec::from_iter(groups.iter().filter(|(_, members)| takes_it(members)).map(|(name, _)| *name)) {
-            names if names.is_empty() => None,
-            names if names.len() == groups.len() && scenario.lock.keys.len() == 1 => {
-                Some(tr!("all requests share one lock"))
-            }
-            names => Some(tr!("all requests of {names} share the one lock key `{key}`", names, key = key.to_string())),
-        }
-    }));
-    (!clauses.is_empty()).then(|| join_with_and(clauses))
-}
 
 /// Asks for the key of a design with several resources. A key that the file omits is the usual reason for a wrong pass.
 pub(super) fn key_hint(design: &Design) -> Option<Text> {

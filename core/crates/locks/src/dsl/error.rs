@@ -33,6 +33,8 @@ pub enum ErrorKind {
     AttachedComment,
     /// A character that is unusual at its place in a key without quotes.
     StrayInKey { found: String },
+    /// An argument that is the placeholder `meant` without its braces, or a script's name for it.
+    BarePlaceholder { found: String, meant: &'static str },
     /// An unknown section header.
     UnknownSection { found: String, nearest: Option<&'static str> },
     /// A section that appears twice.
@@ -185,6 +187,11 @@ impl ErrorKind {
             ErrorKind::StrayInKey { found } => tr!(
                 "`{found}` would be part of the key; write the lock's key as `{{key}}`, or quote a key that needs it",
                 found
+            ),
+            ErrorKind::BarePlaceholder { found, meant } => tr!(
+                "`{found}` would be the same text in every request; write a placeholder such as `{{{meant}}}`, or `\"{found}\"` for that text",
+                found,
+                meant
             ),
             ErrorKind::UnknownSection { found, .. } => {
                 tr!("unknown section \"{found}\"; expected one of {sections}", found, sections = SECTIONS)

@@ -38,6 +38,7 @@ pub use arithmetic::Expression;
 pub use comments::without_comments;
 pub use error::{DefinitionError, ErrorKind};
 pub use holder::{HolderSection, MAX_PERMITS};
+pub use stray::quote_bare_placeholders;
 pub use syntax::{Clause, Code, Statement};
 pub use template::{Part, Template, Unit};
 

@@ -8,12 +8,12 @@ use super::cases::split_unquoted;
 use super::error::{DefinitionError, ErrorKind};
 use super::line::find_unquoted;
 use super::source::SourceLine;
-use super::{Code, Part, SQL_KEYWORDS};
+use super::{Code, Part, SQL_KEYWORDS, Statement};
 use crate::LookAlike;
 
 /// Returns an error if a word would not mean what it seems to mean. The line may otherwise be valid.
 pub(super) fn misleading_word(raw: SourceLine) -> Option<DefinitionError> {
-    foreign_syntax(raw).or_else(|| unusual_key(raw))
+    foreign_syntax(raw).or_else(|| unusual_key(raw)).or_else(|| bare_placeholder(raw))
 }
 
 fn foreign_syntax(raw: SourceLine) -> Option<DefinitionError> {
@@ -64,6 +64,48 @@ fn unusual_key(raw: SourceLine) -> Option<DefinitionError> {
         let (at, found) = key.char_indices().find(|(at, char)| !is_usual(*at, *char) && is_bare(*at))?;
         Some(raw.error(&raw.text[raw.text.find(key)? + at..], ErrorKind::StrayInKey { found: found.to_string() }))
     })
+}
+
+fn bare_placeholder(raw: SourceLine) -> Option<DefinitionError> {
+    let code = Code::new(raw.text);
+    let (index, meant) = bare_placeholders(&code).next()?;
+    let found = code.word(index);
+    let mut earlier = code.words[..index].iter().filter(|word| *word == found);
+    let mut same = raw.text.split_whitespace().filter(|word| *word == found);
+    let word = same.find(|_| earlier.next().is_none()).unwrap_or(raw.text.trim_start());
+    Some(raw.error(word, ErrorKind::BarePlaceholder { found: found.to_owned(), meant }))
+}
+
+/// Finds the arguments of a Redis command that are a placeholder without its braces, or a script's `KEYS[1]` or
+/// `ARGV[1]`. Returns the index of each, and the placeholder that it probably means.
+fn bare_placeholders(code: &Code) -> impl Iterator<Item = (usize, &'static str)> {
+    let verb = code.word(0);
+    let is_redis = code.is_command() && !SQL_KEYWORDS.contains(&verb);
+    // A field of a hash may well be called `token`.
+    let is_field = move |index: usize| match verb {
+        "HSET" | "HMSET" | "HSETNX" => index.is_multiple_of(2),
+        _ => verb.starts_with('H') && index >= 2,
+    };
+    code.words.iter().enumerate().skip(1).filter(move |_| is_redis).filter_map(move |(index, word)| {
+        let meant = match word.split_once('[').filter(|_| word.ends_with(']')) {
+            Some((list, _)) if list.eq_ignore_ascii_case("KEYS") => "key",
+            Some((list, _)) if list.eq_ignore_ascii_case("ARGV") => "token",
+            _ if is_field(index) => return None,
+            _ => Part::BUILT_IN.into_iter().map(|(name, _)| name).find(|name| name.eq_ignore_ascii_case(word))?,
+        };
+        Some((index, meant))
+    })
+}
+
+/// Quotes the arguments of a definition that look like placeholders, which makes them valid as the text that they are.
+pub fn quote_bare_placeholders(definition: &str) -> String {
+    let lines =
+        Statement::all(definition).into_iter().zip(definition.split_inclusive('\n')).map(|(mut line, typed)| {
+            let bare = Vec::from_iter(bare_placeholders(&line.code).filter(|_| line.script().is_none()));
+            bare.iter().for_each(|(index, _)| line.code.words[*index] = format!("\"{}\"", line.code.words[*index]));
+            if bare.is_empty() { typed.to_owned() } else { format!("{line}\n") }
+        });
+    lines.collect()
 }
 
 fn placeholder(word: &str) -> Option<(usize, LookAlike)> {

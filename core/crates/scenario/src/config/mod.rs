@@ -22,4 +22,4 @@ pub(crate) use limit::Limit;
 pub(crate) use mistaken_keys::{MistakenKey, RETRY_COUNT};
 pub(crate) use problem::Problem;
 pub(crate) use spelling::{flag, keyword, spelling};
-pub(crate) use syntax::report_syntax_errors;
+pub(crate) use syntax::{backslash_hint, report_syntax_errors};

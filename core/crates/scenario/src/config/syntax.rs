@@ -86,9 +86,19 @@ pub fn report_syntax_errors(errors: &[toml::de::Error], diagnostics: &mut Diagno
             }
         }
         if !has_cause {
-            diagnostics.add(at, tr!("invalid TOML: {detail}", detail = translate(message)));
+            let is_escape = message.contains("escape") || message.contains("unicode value");
+            diagnostics.add(at, tr!("invalid TOML: {detail}", detail = translate(message))).hint =
+                is_escape.then(backslash_hint);
         }
     }
+}
+
+/// Says how to write a text such as a PHP class name, whose backslashes TOML has read as escapes.
+pub(crate) fn backslash_hint() -> Text {
+    tr!(
+        "in double quotes, a backslash starts an escape; use single quotes, as in {example}",
+        example = r"'App\Jobs\Sync'"
+    )
 }
 
 /// A problem with its byte range in a line.

@@ -81,7 +81,11 @@ fn replace(
         limits.session = servers.limits.session;
     }
     let (clocks, isolation) = (std::mem::take(&mut scenario.servers.clocks), scenario.servers.isolation);
-    scenario.servers = ServerSettings { clocks, isolation, limits, ..servers };
+    let mut database = servers.database;
+    if scenario.stores_in(ResourceStore::Database) {
+        database.keep_alive = scenario.servers.database.keep_alive;
+    }
+    scenario.servers = ServerSettings { clocks, isolation, limits, database, ..servers };
     if leaves_data_behind(scenario, map, has_redis_for_data) {
         adaptations.push(separate_data(scenario));
     }

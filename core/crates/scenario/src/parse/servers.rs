@@ -47,7 +47,7 @@ pub(super) const KEYS: &[Key] = &[
     }),
     Key::optional("pool_lifetime", ValueType::Duration, || tr!("The maximum age of a pooled session.")),
     Key::optional("keep_alive", ValueType::Duration, || {
-        tr!("How long the database keeps the session of a partitioned client.")
+        tr!("How long a database keeps the session of a partitioned client, with its locks and locked rows.")
     }),
     Key::optional("min_session_timeout", ValueType::Duration, || {
         tr!("ZooKeeper's minSessionTimeout: the shortest session that it grants.")

@@ -215,10 +215,12 @@ impl Parser<'_> {
 
     /// Resolves the argument of `lock`, `lock shared`, `lock NAME` or `lock NAME shared` to a slot.
     fn slot(&mut self, input: &SpannedStr, argument: Option<&str>, diagnostics: &mut Diagnostics) -> Option<u8> {
-        let (argument, mode) = argument.map_or((None, None), split_mode);
-        let mode = mode.unwrap_or(self.mode);
         let listing = self.lock.filter(|lock| lock.key_scheme == KeyScheme::Named);
         let keys = listing.map(|lock| Vec::from_iter(lock.settings.keys.iter().map(ToString::to_string)));
+        // A key may be called `shared`.
+        let is_key = keys.iter().flatten().any(|key| Some(key.as_str()) == argument);
+        let (argument, mode) = argument.filter(|_| !is_key).map_or((argument, None), split_mode);
+        let mode = mode.unwrap_or(self.mode);
         // `keys` is `None` unless `[lock]` has a `keys` list, and `argument` is the key that the step names.
         match (keys, argument) {
             (None, None) => Some(self.intern_slot(ONLY_KEY, mode)),

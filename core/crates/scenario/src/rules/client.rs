@@ -7,7 +7,7 @@ use locklab_history::{CellId, ClientStep};
 use locklab_i18n::{Text, tr};
 
 use super::limits::{COUNT, MAX_CLIENTS};
-use super::name::{self, NAME_RULE, RESOURCE, is_valid_name};
+use super::name::{self, RESOURCE};
 use super::{steps, update, work};
 use crate::config::{Place, Problem, excerpt};
 use crate::resources::cells;
@@ -39,11 +39,10 @@ pub(crate) fn name(name: &str, has_count: bool) -> Option<Problem> {
         Some((stem, number)) if !has_count && COUNT.range.into_iter().any(|count| count.to_string() == number) => stem,
         _ => name,
     };
-    if name != RESOURCE && is_valid_name(stem) {
-        return None;
-    }
+    let is_reserved = (name == RESOURCE).then(|| tr!("any other name; this one stands for the data store"));
+    let rule = is_reserved.or_else(|| name::broken_rule(stem))?;
     let message = tr!("invalid client name \"{given}\"", given = excerpt(name));
-    Some(Problem::at_value("name", message).allowed(NAME_RULE.text()))
+    Some(Problem::at_value("name", message).allowed(rule))
 }
 
 /// Checks that no server or `earlier` client has one of the names that the table with the name `table` has `declared`.
@@ -113,7 +112,7 @@ fn operation(text: &str, resources: &[ResourceSettings]) -> Option<Problem> {
             Problem::at_value("operation", message).allowed(Text::list(known.iter().map(Placeholder::to_string))),
         );
     }
-    name::check("operation", text).filter(|_| !name::is_valid_name(&template.expand(|_| "x").replace(':', "-")))
+    Some(name::invalid("operation", text, name::broken_rule(&template.expand(|_| "x").replace(':', "-"))?))
 }
 
 /// Checks that there is a job if the client needs one, and no second one: an operation is a run of one job.

@@ -8,19 +8,23 @@ use locklab_history::wire::hash_tag;
 use locklab_i18n::{Text, did_you_mean, tr};
 use locklab_locks::LookAlike;
 
-use super::limits::{MAX_EXPANDED_KEYS, MAX_KEYS, MAX_LOCKS};
-use super::name::is_valid_name;
-use crate::config::{Place, Problem, excerpt};
+use super::limits::{MAX_EXPANDED_KEYS, MAX_KEY_CHARS, MAX_KEYS, MAX_LOCKS};
+use super::name::{is_valid_name, length_rule};
+use crate::config::{Place, Problem, backslash_hint, excerpt};
 use crate::resources::cells;
 use crate::{ClientSettings, KeyTemplate, Placeholder, ResourceSettings, Scenario};
 
 /// Checks the text of a key.
 pub(crate) fn key(text: &str, resources: &[ResourceSettings]) -> Option<Problem> {
-    let Some(key) = KeyTemplate::parse(text).filter(|key| has_valid_characters(text, key)) else {
-        let allowed = tr!(
-            "1 to 64 characters without spaces or quotes, with placeholders such as `{{cell}}` and at most one hash tag, written `{{{{tag}}}}`"
-        );
-        return Some(Problem::at_value("key", tr!("invalid key \"{given}\"", given = excerpt(text))).allowed(allowed));
+    let invalid = Problem::at_value("key", tr!("invalid key \"{given}\"", given = excerpt(text)));
+    if let Some(rule) = broken_rule(text) {
+        let hint = text.contains(char::is_control).then(backslash_hint);
+        return Some(Problem { hint, ..invalid.allowed(rule) });
+    }
+    let Some(key) = KeyTemplate::parse(text).filter(has_valid_braces) else {
+        let rule =
+            tr!("braces around a placeholder such as `{{cell}}`, and at most one hash tag, written `{{{{tag}}}}`");
+        return Some(invalid.allowed(rule));
     };
     key.placeholders().find_map(|it| placeholder(it, resources)).or_else(|| false_placeholder(&key, resources))
 }
@@ -107,13 +111,24 @@ pub(crate) fn count_in_all_runs(client: &ClientSettings, keys: &[KeyTemplate]) -
     })
 }
 
-fn has_valid_characters(text: &str, key: &KeyTemplate) -> bool {
+/// Returns the first rule for its length and characters that a key breaks.
+fn broken_rule(text: &str) -> Option<Text> {
+    if !(1..=MAX_KEY_CHARS).contains(&text.chars().count()) {
+        return Some(length_rule(MAX_KEY_CHARS));
+    }
+    text.chars().find_map(|letter| match letter {
+        '"' | '\'' => Some(tr!("a key without quotes")),
+        _ if letter.is_control() => Some(tr!("a key without control characters")),
+        _ => letter.is_whitespace().then(|| tr!("a key without spaces")),
+    })
+}
+
+fn has_valid_braces(key: &KeyTemplate) -> bool {
     let mut plain = key.expand(|_| "name");
     if hash_tag(plain.as_bytes()).is_some() {
         plain = plain.replacen('{', "", 1).replacen('}', "", 1);
     }
-    (1..=64).contains(&text.chars().count())
-        && !plain.contains(|letter: char| letter.is_whitespace() || letter.is_control() || "{}\"'".contains(letter))
+    !plain.contains(['{', '}'])
 }
 
 fn placeholder(placeholder: &Placeholder, resources: &[ResourceSettings]) -> Option<Problem> {
@@ -123,7 +138,7 @@ fn placeholder(placeholder: &Placeholder, resources: &[ResourceSettings]) -> Opt
         (Placeholder::Cell(name), false) => {
             let problem = Problem::at_value("key", tr!("unknown placeholder `{given}` in the lock key", given));
             Some(problem.allowed(known_placeholders(resources)).hint(tr!(
-                "for a lock per user or record, give its resource `name = \"{name}\"` and write `{{{name}}}`; the Redis hash tag `{{{{{name}}}}}` would be the same for all requests",
+                "if requests with a different `{name}` share the data, as users share a stock, write `{{client}}`; if each `{name}` has data of its own, give that resource `name = \"{name}\"`. The Redis hash tag `{{{{{name}}}}}` would be one key for all requests",
                 name = if is_valid_name(name) { name.to_string() } else { "user".to_owned() }
             )))
         }

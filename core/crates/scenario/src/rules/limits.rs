@@ -48,6 +48,7 @@ pub(crate) const CLOCK_STEP: Limit<Span> = Limit::new("step", ANY_DURATION);
 pub(crate) const DRIFT: Limit<i64> = Limit::new("drift", -500_000..=500_000);
 
 // `[lock]`.
+pub(crate) const MAX_KEY_CHARS: usize = 500;
 pub(crate) const MAX_KEYS: usize = 15;
 pub(crate) const MAX_EXPANDED_KEYS: usize = 128;
 pub(crate) const TTL: Limit<Span> = Limit::new("ttl", MILLISECOND..=Span::from_secs(100 * 24 * 3_600));

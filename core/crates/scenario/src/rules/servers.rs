@@ -22,12 +22,12 @@ pub(crate) fn replication_keys(failover: Option<FailoverMode>, stated: &[&str]) 
     problems
 }
 
-/// Checks the keys that only a database has.
+/// Checks the keys that only the database of a lock has.
 pub(crate) fn database_keys(topology: Option<&Topology>, stated: &[&str]) -> Vec<Problem> {
     if topology == Some(&Topology::Database) {
         return Vec::new();
     }
-    let mut problems = reject_keys(stated, &["pooler", "keep_alive"], "service = \"database\"");
+    let mut problems = reject_keys(stated, &["pooler"], "service = \"database\"");
     // The hint adds the outer backticks, so this reads as two quoted settings.
     problems.extend(reject_keys(stated, &["pool_lifetime"], "service = \"database\"`, `pooler = \"transaction\""));
     problems

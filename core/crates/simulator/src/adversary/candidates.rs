@@ -79,7 +79,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             | Pending::ResourceRequest { .. }
             | Pending::CloseDatabase(_)
             | Pending::SlowRequest { .. }
-            | Pending::SlowClose(_)
+            | Pending::SlowClose(..)
             | Pending::DatabaseDeadline
             | Pending::EndOfWork(_)
             | Pending::Inject(_)

@@ -9,7 +9,7 @@ use locklab_servers::database::sql::SqlStatement;
 
 use super::{DataRequest, DataResult};
 use crate::queue::Rank;
-use crate::state::Pending;
+use crate::state::{DisconnectKind, Pending};
 use crate::{Backend, DatabaseAction, Delivery, Executed, ServerCall, ServerResponse, Sink, World};
 
 impl<B: Backend, S: Sink> World<B, S> {
@@ -112,19 +112,23 @@ impl<B: Backend, S: Sink> World<B, S> {
         match self.last_session_arrival(client, peer) {
             _ if peer != Machine::Resource => {}
             Some(at) => self.queue.push(at, Rank::client(client), Pending::CloseDatabase(client)),
-            None => self.receive_database_close(client)?,
+            None => self.receive_database_close(client, DisconnectKind::Closed)?,
         }
         Ok(())
     }
 
-    /// Ends a client's session with the separate database, which rolls back its transaction.
-    pub(crate) fn end_database_session(&mut self, client: ClientId) -> Result<(), B::Error> {
+    /// Ends a client's session with the separate database, which rolls back its transaction. After a partition, its
+    /// rows stay locked until the database notices.
+    pub(crate) fn end_database_session(&mut self, client: ClientId, kind: DisconnectKind) -> Result<(), B::Error> {
         if !self.plan.data.has_sessions() {
             return Ok(());
         }
         self.mark_step_global();
         self.forget_session(Machine::Resource, client);
-        self.drive_database(DatabaseAction::Disconnect(client))
+        self.drive_database(match kind {
+            DisconnectKind::Closed | DisconnectKind::Reset => DatabaseAction::Disconnect(client),
+            DisconnectKind::Partitioned => DatabaseAction::Partition(client),
+        })
     }
 
     /// Passes an event to the separate database, and continues the requests that this unblocks.

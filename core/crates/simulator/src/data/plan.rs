@@ -26,6 +26,7 @@ pub struct DataPlan {
     pub engine: Engine,
     isolation: Option<Isolation>,
     innodb_lock_wait_timeout: Span,
+    pub(crate) keep_alive: Span,
     pub(crate) colocated: Vec<ColocatedCell>,
     /// Whether a statement may take time, because it does work or waits for a row lock.
     pub(crate) may_block: bool,
@@ -69,6 +70,7 @@ impl DataPlan {
             engine: in_database.map(|resource| resource.engine).unwrap_or_default(),
             isolation: scenario.servers.isolation,
             innodb_lock_wait_timeout: scenario.servers.limits.innodb_lock_wait_timeout,
+            keep_alive: scenario.servers.database.keep_alive,
             may_block: scenario.has_step(ClientStep::Begin)
                 || scenario.has_work_in_database()
                 || (shares_database && (lock.may_send("BEGIN") || has_operator)),
@@ -113,8 +115,8 @@ impl DataPlan {
 
     /// Returns the settings that the database has wherever it runs.
     pub(crate) fn database_config(&self) -> DatabaseConfig {
-        let DataPlan { engine, isolation, innodb_lock_wait_timeout, .. } = *self;
-        DatabaseConfig { engine, isolation, innodb_lock_wait_timeout, ..DatabaseConfig::default() }
+        let DataPlan { engine, isolation, innodb_lock_wait_timeout, keep_alive, .. } = *self;
+        DatabaseConfig { engine, isolation, innodb_lock_wait_timeout, keep_alive, ..DatabaseConfig::default() }
     }
 
     /// Returns whether the connections to [`Machine::Resource`] carry transactions, and so are ordered.

@@ -10,7 +10,7 @@ use locklab_history::wire::ClientId;
 
 use super::{DataRequest, Slowdown};
 use crate::queue::Rank;
-use crate::state::Pending;
+use crate::state::{DisconnectKind, Pending};
 use crate::{Backend, Sink, World};
 
 impl<B: Backend, S: Sink> World<B, S> {
@@ -38,11 +38,14 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 
     /// Handles the end of a client's connection to the separate database.
-    pub(crate) fn receive_database_close(&mut self, client: ClientId) -> Result<(), B::Error> {
+    pub(crate) fn receive_database_close(&mut self, client: ClientId, kind: DisconnectKind) -> Result<(), B::Error> {
+        // Without a keep-alive time, all kinds have one effect, and a search need not tell them apart.
+        let is_unnoticed = kind == DisconnectKind::Partitioned && self.plan.data.keep_alive > Span::ZERO;
+        let kind = if is_unnoticed { kind } else { DisconnectKind::Closed };
         let Some(due) = self.session_busy_until(client, Machine::Resource) else {
-            return self.end_database_session(client);
+            return self.end_database_session(client, kind);
         };
-        self.queue.push(due, Rank::client(client), Pending::SlowClose(client));
+        self.queue.push(due, Rank::client(client), Pending::SlowClose(client, kind));
         Ok(())
     }
 
@@ -53,7 +56,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         let unfinished = self.queue.iter().filter(|(_, _, item)| match item {
             Pending::SlowRequest { to, request } => (request.client, *to) == (client, peer),
-            Pending::SlowClose(closing) => *closing == client,
+            Pending::SlowClose(closing, _) => *closing == client,
             _ => false,
         });
         unfinished.map(|(at, ..)| at).max()

@@ -275,8 +275,9 @@ fn servers(dice: &mut Dice, lock: &str, store: &str) -> String {
     };
     let levels = ["", "", "isolation = 'read-committed'", "isolation = 'repeatable-read'", "isolation = 'snapshot'"];
     let isolation = if store.contains("sql") { dice.pick(&levels) } else { "" };
+    let keep_alive = if store.contains("sql") && dice.one_in(4) { "keep_alive = '<7000>'" } else { "" };
     format!(
-        "{lock_servers}\n{isolation}\n{}",
+        "{lock_servers}\n{isolation}\n{keep_alive}\n{}",
         if store == "mysql" { "innodb_lock_wait_timeout = '<50000>'" } else { "" }
     )
 }

@@ -35,7 +35,7 @@ fn lock_table(old: &Side, new: &Side) -> Vec<Text> {
     let has_table = old_lock.uses_lock_table() && old_lock.library.is_none();
     let mut columns = Vec::new();
     if lock.has_lease && !(has_table && old_lock.has_lease) {
-        columns = vec![format!("locked_by {}", dialect.key_type()), dialect.time_column("lock_until")];
+        columns = vec![format!("locked_by {}", dialect.key_type()), dialect.expiry_column("lock_until")];
     }
     if has_table {
         return columns.iter().map(|column| Text::same(format!("ALTER TABLE locks ADD {column};"))).collect();
