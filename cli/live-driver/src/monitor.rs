@@ -11,7 +11,7 @@ use locklab_core::tr;
 use locklab_core::wire::Reply;
 
 use crate::error::LiveError;
-use crate::process::tree;
+use crate::process::{raise_descriptor_limit, tree};
 use crate::redis::connection::RedisConnection;
 use crate::redis::external::ExternalRedis;
 use crate::redis::server::{LivePersistence, RedisProgram, RedisServer};
@@ -105,7 +105,9 @@ pub fn capture_program(
     supervisor.register_processes(server.process_id())?;
     let lines = monitor(vec![server.connect()?])?;
 
-    let url = format!("redis://{}", server.address());
+    raise_descriptor_limit();
+    let login_relay = server.open_login_relay()?;
+    let url = format!("redis://{}", login_relay.address());
     let mut reaper = tree::start(
         command,
         |helper| helper.envs([("REDIS_URL", &url), ("REDIS_URLS", &url)]).stdout(Stdio::piped()),
@@ -135,6 +137,7 @@ pub fn capture_program(
 fn forward_until_end(lines: &Lines, is_stopped: &dyn Fn() -> bool, sink: LogSink<'_>) -> Result<(), LiveError> {
     while !is_stopped() {
         match lines.recv_timeout(IDLE_INTERVAL) {
+            Ok((_, Ok(line))) if is_login(&line) => {}
             Ok((server, Ok(line))) if !line.contains(END_MARKER) => sink(server, line.as_bytes()),
             // Ctrl-C also ends the server, which is then not an error.
             Ok((_, Err(error))) if !is_stopped() => return Err(error),
@@ -143,6 +146,11 @@ fn forward_until_end(lines: &Lines, is_stopped: &dyn Fn() -> bool, sink: LogSink
         }
     }
     Ok(())
+}
+
+/// Returns whether a line shows `AUTH`, with which Locklab starts each connection to a temporary server.
+fn is_login(line: &str) -> bool {
+    line.split('"').nth(1) == Some("AUTH")
 }
 
 /// Copies a program's output to stderr until it exits, and returns its status. The reaper (the helper process that runs

@@ -8,7 +8,6 @@ use locklab_core::wire::Reply;
 use crate::clock::{install_shim, shim_unavailable};
 use crate::error::LiveError;
 use crate::etcd::find_etcd;
-use crate::net::secret::Secret;
 use crate::postgres::install::find_bin_dir;
 use crate::postgres::pooler::find_pgbouncer;
 use crate::process::ports::free_port;
@@ -51,7 +50,7 @@ fn try_virtual_clock(program: &RedisProgram) -> Result<(), LiveError> {
     let dir = private_temp_dir()?;
     let shim = install_shim(dir.path())?.ok_or_else(shim_unavailable)?;
     let clock = shim.clock("probe", EPOCH).map_err(LiveError::temp_file(&dir))?;
-    let (access, persistence) = (ServerAccess::Private(Secret::generate()), LivePersistence::Disabled);
+    let (access, persistence) = (ServerAccess::for_scenario(), LivePersistence::Disabled);
     let data = dir.path().join("probe");
     let server = RedisServer::start_on(free_port()?, access, program, data, persistence, Vec::new(), Some(clock))?;
     let mut connection = server.connect()?;

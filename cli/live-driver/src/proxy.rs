@@ -10,8 +10,8 @@
 //! either a Locklab lock, whose commands the driver expects ([`Proxy::read_command`]), or an *adapter*: the user's
 //! program, which connects and sends at any time ([`Proxy::try_accept`], [`Proxy::try_read_command`]).
 //!
-//! The proxy logs in to the servers, so a Locklab lock must start each connection with the [`login`]. An adapter need
-//! not, and runs only on servers that are open anyway.
+//! The proxy logs in to the servers, so a Locklab lock must start each connection with the [`login`]. An adapter knows
+//! no secret, so the proxy checks instead that its connections come from [this user](peer).
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
@@ -24,6 +24,7 @@ use locklab_core::wire::{Command, NodeId, Reply};
 
 use crate::deadline::{Deadline, IO_TIMEOUT};
 use crate::error::LiveError;
+use crate::net::peer;
 use crate::net::secret::Secret;
 use crate::redis::endpoint::RedisEndpoint;
 use crate::resp::Frame;
@@ -65,6 +66,8 @@ struct ConnectionPair {
     conversation: RespConversation,
     /// Whether the last command asks for the addresses of servers, as `CLUSTER SLOTS` does.
     is_discovery: bool,
+    /// Whether the last command is `RESET`, which logs the upstream connection out.
+    is_reset: bool,
     /// The frames of the last command's reply so far.
     replies: Vec<Reply>,
     /// The pushes that have been read, but not yet taken by the driver.
@@ -135,6 +138,7 @@ impl Proxy {
         }
         pair.conversation.send(command);
         pair.is_discovery = ["CLUSTER", "ROLE", "SENTINEL"].contains(&command.name().as_str());
+        pair.is_reset = command.name() == "RESET";
         pair.replies.clear();
         // Drop any undelivered reply: if the network has duplicated a request, the client must still get only one.
         pair.undelivered.retain(|message| !message.is_reply);
@@ -157,9 +161,14 @@ impl Proxy {
         if pair.is_discovery || !is_reply || matches!(frame.value, Reply::Error(_)) {
             self.ports.rewrite(&mut frame.bytes);
         }
+        let is_logged_out = pair.is_reset && is_reply && matches!(frame.value, Reply::Status(_));
         let values = if is_reply { &mut pair.replies } else { &mut pair.pushes };
         values.push(frame.value.clone());
         pair.undelivered.push_back(Undelivered { frame, is_reply, is_due: false });
+        if is_logged_out {
+            let (server, upstream) = self.upstream(id)?;
+            server.log_in(upstream, Deadline::after(server.server.timeout()))?;
+        }
         Ok(true)
     }
 
@@ -216,9 +225,14 @@ impl Proxy {
 
     /// Accepts an adapter's next connection to the address with this index, without blocking.
     pub fn try_accept(&mut self, address: usize) -> io::Result<Option<ConnectionId>> {
-        let stream = match self.listeners[address].accept() {
-            Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(None),
-            accepted => accepted?.0,
+        let stream = loop {
+            let admitted = match self.listeners[address].accept() {
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(None),
+                accepted => peer::admit(accepted?.0),
+            };
+            if let Some(stream) = admitted {
+                break stream;
+            }
         };
         // With a linger time of zero, closing the socket sends a TCP reset.
         rustix::net::sockopt::set_socket_linger(&stream, Some(Duration::ZERO))?;

@@ -1,7 +1,9 @@
 //! Temporary servers for this crate's tests and the CLI's end-to-end tests. All functions panic on failure.
+//!
+//! They stand for a user's own servers, so their password is removed once they have started.
 
 use std::io::{self, Read};
-use std::net::{TcpListener, TcpStream};
+use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::path::Path;
 use std::thread;
 
@@ -11,6 +13,7 @@ use tempfile::TempDir;
 use crate::deadline::{IO_TIMEOUT, wait_for};
 pub use crate::process::ports::free_port;
 use crate::redis::access::ServerAccess;
+use crate::redis::connection::RedisConnection;
 use crate::redis::deployment::cluster::{self, Ports};
 use crate::redis::deployment::sentinel::{self, Sentinels};
 use crate::redis::server::{LivePersistence, RedisProgram, RedisServer, start_replication};
@@ -60,6 +63,7 @@ impl TestRedis {
         let program = RedisProgram::select(binary).expect("redis-server is installed: apt-get install redis-server");
         let args = ["--databases", "1", "--hz", "10"].iter().chain(args).map(|arg| arg.to_string()).collect();
         let server = RedisServer::start(&program, dir.path().into(), LivePersistence::Disabled, args, None).unwrap();
+        remove_password(server.connect().unwrap());
         TestRedis { server, _dir: dir }
     }
 
@@ -85,12 +89,18 @@ impl TestSentinel {
     /// Starts the servers on the real clock.
     pub fn start() -> TestSentinel {
         let dir = tempfile::tempdir().unwrap();
-        let args = sentinel::configure_server(dir.path(), &ServerAccess::Open).unwrap();
-        let servers = [(); 2].map(|()| start_redis(&dir, free_port().unwrap(), args));
+        let access = ServerAccess::for_program();
+        // Only a login with a user's name still succeeds without the password.
+        let args = format!("{} --masteruser default", sentinel::configure_server(dir.path(), &access).unwrap());
+        let servers = [(); 2].map(|()| start_redis(&dir, free_port().unwrap(), &access, &args));
         let [master, replica] = &servers;
         start_replication(replica, master.address(), master).unwrap();
         let (program, port, down_after) = (RedisProgram::find().unwrap(), master.address().port(), Span::from_secs(30));
-        let sentinels = Sentinels::start(&program, dir.path(), port, down_after, None, &ServerAccess::Open).unwrap();
+        let sentinels = Sentinels::start(&program, dir.path(), port, down_after, None, &access).unwrap();
+        let addresses = sentinels.ports.map(|port| SocketAddr::from(([127, 0, 0, 1], port)));
+        for address in addresses.into_iter().chain(servers.iter().map(RedisServer::address)) {
+            remove_password(access.as_driver(address).connect().unwrap());
+        }
         TestSentinel { sentinels, servers, _dir: dir }
     }
 
@@ -116,13 +126,15 @@ impl TestCluster {
     pub fn start() -> TestCluster {
         let dir = tempfile::tempdir().unwrap();
         let nodes = [(); 3].map(|()| Ports { data: free_port().unwrap(), bus: free_port().unwrap() });
+        let access = ServerAccess::for_program();
         let servers = [0, 1, 2].map(|index: usize| {
             let args = cluster::configure(dir.path(), &nodes, /* shard_size */ 1, index).unwrap();
-            start_redis(&dir, nodes[index].data, &format!("{args} --cluster-port {}", nodes[index].bus))
+            start_redis(&dir, nodes[index].data, &access, &format!("{args} --cluster-port {}", nodes[index].bus))
         });
         for server in &servers {
             let mut connection = server.connect().unwrap();
             wait_for("the start of the cluster", || cluster::is_serving(&mut connection)).unwrap();
+            remove_password(connection);
         }
         TestCluster { servers, _dir: dir }
     }
@@ -133,10 +145,16 @@ impl TestCluster {
     }
 }
 
-fn start_redis(dir: &TempDir, port: u16, args: &str) -> RedisServer {
+fn start_redis(dir: &TempDir, port: u16, access: &ServerAccess, args: &str) -> RedisServer {
     let (dir, args) = (dir.path().join(port.to_string()), args.split(' ').map(String::from).collect());
     let program = RedisProgram::find().unwrap();
-    RedisServer::start_on(port, ServerAccess::Open, &program, dir, LivePersistence::Disabled, args, None).unwrap()
+    RedisServer::start_on(port, access.clone(), &program, dir, LivePersistence::Disabled, args, None).unwrap()
+}
+
+fn remove_password(mut connection: RedisConnection) {
+    connection.query(&["ACL", "SETUSER", "default", "nopass"]).unwrap();
+    // Tests look at the commands that a server has run. Some have removed `CONFIG`, and a Sentinel has none.
+    connection.command(&["CONFIG", "RESETSTAT"]).unwrap();
 }
 
 /// A SplitMix64 random number generator, created from its seed. The constants are those of the reference algorithm.

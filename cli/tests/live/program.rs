@@ -9,7 +9,7 @@ use locklab_live_driver::testing::TestRedis;
 use crate::review::{patched, review};
 use crate::support::locklab;
 
-const PROGRAMS: &str = "python3 -B cli/tests/live/programs";
+pub const PROGRAMS: &str = "python3 -B cli/tests/live/programs";
 
 pub fn deployed(arguments: &str) -> String {
     format!("{PROGRAMS}/deployed.py {arguments}")
@@ -36,8 +36,8 @@ fn generated_traffic_gives_the_same_bytes_through_the_proxy() {
 
 #[test]
 fn failure_that_needs_the_proxy_is_not_blamed_on_the_program() {
-    // A real server reports its own port, which is not the proxy's.
-    let is_proxied = r#"f"tcp_port:{client.URL.port}" not in client.redis("INFO", "server")"#;
+    // The server has only database 0, to which the proxy redirects every `SELECT`.
+    let is_proxied = r#"((s := socket.create_connection(("127.0.0.1", client.URL.port))).sendall(b"*2\r\n$6\r\nSELECT\r\n$1\r\n1\r\n") or s.recv(1) == b"+")"#;
     let patch = format!(
         "import client; old = locks.V4.release; locks.V4.release = lambda lock: old(lock) and not {is_proxied}"
     );

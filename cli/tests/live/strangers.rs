@@ -1,5 +1,6 @@
-//! A connection without the run's secret must get nothing from the run's servers and proxies.
+//! A connection without the run's secret, or from another user, must get nothing from the run's servers and proxies.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io::{BufRead, BufReader, ErrorKind, Write};
 use std::net::TcpStream;
@@ -14,7 +15,8 @@ use rustix::process::{Pid, getuid};
 use tempfile::TempDir;
 
 use crate::cleanup::{assert_nothing_left, wait_for_log, wait_until};
-use crate::support::{command, locklab_with};
+use crate::program::{PROGRAMS, deployed};
+use crate::support::{command, locklab, locklab_with};
 use crate::test_database::{shell, shell_command};
 
 /// A client that uses its lock ten times a second, for longer than any test.
@@ -152,6 +154,33 @@ fn a_temporary_redis_needs_a_password_that_is_on_no_command_line() {
     let arguments = fs::read_to_string(arguments).unwrap();
     assert!(arguments.contains("--sentinel") && !secrets.iter().any(|it| arguments.contains(it)), "{arguments}");
     assert_ne!(secrets[0], secrets[1]);
+}
+
+#[test]
+fn the_redis_of_a_program_refuses_another_user_and_serves_its_own() {
+    // Only root can connect as another user.
+    if !getuid().is_root() {
+        return;
+    }
+    let review = |topology| vec!["review", "--topology", topology, "--faults", "no-fault/alone", "--exec"];
+    let adapter = "python3 -B examples/classic/adapter.py v4".to_owned();
+    let application = "env -C examples/classic python3 -B -c \
+        'import locks; a = locks.V4(\"job\", 60000, None); assert a.try_acquire() and a.release()'";
+    // The kind of port, and its reply to the other user. A port that the program is given also replies to the owner.
+    let (proxy, server, relay) = ("given -DENIED +PONG", "behind -NOAUTH", "behind -DENIED");
+    for (arguments, program, expected) in [
+        (vec!["audit", "--app"], application.to_owned(), vec![proxy, server]),
+        (vec!["review", "--faults", "no-fault/alone", "--exec"], adapter, vec![proxy, server]),
+        (review("sentinel"), deployed("sentinel"), vec![proxy, server, relay]),
+        (review("cluster"), deployed("MOVED"), vec![proxy, server, relay]),
+    ] {
+        let results = tempfile::NamedTempFile::new().unwrap();
+        let program = format!("{PROGRAMS}/visitors.py {OTHER_USER} {} {program}", results.path().display());
+        let output = locklab(&[&arguments[..], &[&program]].concat());
+        assert_eq!(output.code, Some(0), "{arguments:?}: {}{}", output.stdout, output.stderr);
+        let results = fs::read_to_string(results).unwrap();
+        assert_eq!(BTreeSet::from_iter(results.lines()), BTreeSet::from_iter(expected), "{arguments:?}");
+    }
 }
 
 #[test]

@@ -28,6 +28,7 @@ use crate::clock::shim::ServerClock;
 use crate::clock::source::ClockSource;
 use crate::deadline::{Deadline, IO_TIMEOUT};
 use crate::error::{LiveError, LiveErrorKind};
+use crate::net::forward::Listener;
 use crate::proxy::Proxy;
 use crate::redis::connection::items;
 use crate::redis::node::Node;
@@ -50,7 +51,7 @@ pub struct AdapterSpec {
     pub command: String,
     /// The commands with which the program renews its lease in the background.
     pub watchdog: Watchdog,
-    /// Whether the program connects to the servers directly. The history then has only the results of its calls.
+    /// Whether the program's bytes go straight to the servers. The history then has only the results of its calls.
     pub bypasses_proxy: bool,
 }
 
@@ -71,6 +72,8 @@ pub struct AdapterGroup {
     spec: AdapterSpec,
     plan: Arc<Plan>,
     servers: AdapterServers,
+    /// One for each server if the program bypasses the proxy, and otherwise none.
+    login_relays: Vec<Listener>,
     calls: OptionalCalls,
     clients: Vec<Option<AdapterClient>>,
     /// Killed clients by index. Dropping one waits for its processes to exit, so they are kept until the run ends.
@@ -94,12 +97,16 @@ impl AdapterGroup {
             spec: spec.clone(),
             plan: plan.clone(),
             servers: AdapterServers::new(plan, servers)?,
+            login_relays: Vec::new(),
             calls: OptionalCalls::default(),
             clients: plan.clients.iter().map(|_| None).collect(),
             killed: Vec::new(),
             skewed_clocks: Vec::new(),
             next_poll: None,
         };
+        if spec.bypasses_proxy {
+            group.login_relays = group.servers.open_login_relays(servers)?;
+        }
         let mut masters: Vec<&mut Node> = servers.nodes.iter_mut().filter(|node| node.master().is_none()).collect();
         // The warm-up ends before any renewal, so it would not put the renewal scripts into the server's cache.
         for master in &mut masters {
@@ -164,7 +171,8 @@ impl AdapterGroup {
             return Ok(());
         }
         let (client, params) = (&self.plan.clients[index], &self.plan.params[0]);
-        let addresses = if self.spec.bypasses_proxy { &self.servers.addresses } else { &proxy.addresses };
+        let relays = Vec::from_iter(self.login_relays.iter().map(Listener::address));
+        let addresses = if self.spec.bypasses_proxy { &relays } else { &proxy.addresses };
         let mut environment = self.servers.environment(addresses);
         environment.push(("LOCK_TTL_MS", params.ttl.as_millis().to_string().into()));
         let skew = client.clock.offset_at(Time::START);

@@ -11,6 +11,8 @@ use locklab_core::simulator::{Plan, Route};
 use locklab_core::wire::NodeId;
 
 use crate::error::LiveError;
+use crate::net::forward::Listener;
+use crate::redis::access::ServerAccess;
 use crate::redis::deployment::LiveDeployment;
 use crate::redis::deployment::sentinel::MASTER_NAME;
 use crate::redis::endpoint::RedisEndpoint;
@@ -21,7 +23,8 @@ use crate::resp::ports::PortMap;
 #[derive(Debug)]
 pub struct AdapterServers {
     /// Where each server listens.
-    pub addresses: Vec<SocketAddr>,
+    addresses: Vec<SocketAddr>,
+    access: ServerAccess,
     /// The port under which each server is known to the other servers. Empty without Sentinels or a cluster.
     announced: Vec<u16>,
     failover: FailoverMode,
@@ -47,6 +50,7 @@ impl AdapterServers {
         };
         Ok(AdapterServers {
             addresses,
+            access: group.access.clone(),
             announced,
             failover: plan.replication.failover,
             sentinels: plan.sentinels(),
@@ -55,7 +59,7 @@ impl AdapterServers {
     }
 
     /// Returns the environment variables that tell a program where to connect. `addresses` are either those of its
-    /// proxy, or those of the servers themselves.
+    /// proxy, or those of the [login relays](Self::open_login_relays).
     pub fn environment(&self, addresses: &[SocketAddr]) -> Vec<(&'static str, OsString)> {
         let urls: Vec<String> = self.seeds.iter().map(|index| format!("redis://{}", addresses[*index])).collect();
         let mut variables = vec![("REDIS_URL", urls[0].clone().into()), ("REDIS_URLS", urls.join(",").into())];
@@ -69,6 +73,18 @@ impl AdapterServers {
         };
         variables.push(("REDIS_TOPOLOGY", topology.into()));
         variables
+    }
+
+    /// Opens a port for each server, for a program that bypasses the proxy. The announced data ports then lead there.
+    pub fn open_login_relays(&self, group: &ServerGroup) -> Result<Vec<Listener>, LiveError> {
+        let relays = self.addresses.iter().map(|server| self.access.open_login_relay(*server));
+        let relays = relays.collect::<Result<Vec<_>, _>>()?;
+        if let Some(deployment) = &group.deployment {
+            for (id, relay) in (0..).map(NodeId).zip(&relays[..group.nodes.len()]) {
+                deployment.route_clients(id, relay.address());
+            }
+        }
+        Ok(relays)
     }
 
     /// Maps each server's announced port to the corresponding port of a proxy that listens on `addresses`.
@@ -104,6 +120,6 @@ impl AdapterServers {
 
     /// Returns the server behind the address with this index, whose route leads to `node`.
     pub fn endpoint(&self, address: usize, node: NodeId) -> RedisEndpoint {
-        RedisEndpoint::local(self.addresses[if self.is_sentinel(address) { address } else { usize::from(node.0) }])
+        self.access.as_client(self.addresses[if self.is_sentinel(address) { address } else { usize::from(node.0) }])
     }
 }

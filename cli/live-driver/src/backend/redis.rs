@@ -47,7 +47,7 @@ pub struct RedisBackend {
 }
 
 impl RedisBackend {
-    pub fn new(ServerGroup { nodes, deployment }: ServerGroup, context: LiveContext) -> RedisBackend {
+    pub fn new(ServerGroup { nodes, deployment, .. }: ServerGroup, context: LiveContext) -> RedisBackend {
         RedisBackend { nodes, deployment, context }
     }
 

@@ -10,7 +10,6 @@ use locklab_core::i18n::Text;
 use locklab_core::servers::database::Engine;
 use locklab_core::simulator::{Plan, Run, run_with};
 use locklab_core::time::EPOCH;
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use super::conformance::first_deviation;
 use super::external::Remote;
@@ -26,8 +25,8 @@ use crate::clock::stalls::Stalls;
 use crate::clock::{adjustable_clock, has_clock_faults};
 use crate::error::{FirstFailure, LiveError};
 use crate::etcd::LiveEtcd;
-use crate::net::secret::Secret;
 use crate::postgres::LivePostgres;
+use crate::process::raise_descriptor_limit;
 use crate::proxy::Proxy;
 use crate::redis::access::ServerAccess;
 use crate::redis::deployment::sentinel;
@@ -40,9 +39,6 @@ use crate::zookeeper::LiveZooKeeper;
 
 /// How often to start the servers and clients, if that fails with a [transient](LiveError::is_transient) error.
 const MAX_STARTS: usize = 5;
-
-/// The file descriptor limit to request, which is the maximum on macOS. Parallel runs exceed the usual 1,024.
-const WANTED_DESCRIPTORS: u64 = 10_240;
 
 static START_LIMITER: StartLimiter = StartLimiter::new();
 
@@ -234,11 +230,11 @@ impl Launch<'_> {
         let (redis, dir) = (RedisProgram::select(binary)?, supervisor.create_temp_dir()?);
         let access = match self.clients {
             ClientCode::Lock(_) => {
-                let access = ServerAccess::Private(Secret::generate());
+                let access = ServerAccess::for_scenario();
                 unsupported::check_local(&self.plan, self.choices, &redis, &dir, &access)?;
                 access
             }
-            ClientCode::Program(_) => ServerAccess::Open,
+            ClientCode::Program(_) => ServerAccess::for_program(),
         };
         let group = ServerGroup::launch(&redis, &dir, &self.plan, clock, &access)?;
         supervisor.register_processes(group.process_ids())?;
@@ -250,11 +246,4 @@ impl Launch<'_> {
         let clock = has_clock_faults(&self.plan).then(|| adjustable_clock(dir)).transpose()?;
         LivePostgres::start(dir, self.plan.database_settings, clock, self.plan.clients.len())
     }
-}
-
-fn raise_descriptor_limit() {
-    let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
-    let wanted = maximum.map_or(WANTED_DESCRIPTORS, |maximum| maximum.min(WANTED_DESCRIPTORS));
-    // If this fails, a run that needs more descriptors reports it.
-    let _ = setrlimit(Resource::Nofile, Rlimit { current: current.map(|current| current.max(wanted)), maximum });
 }

@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, mpsc};
 use std::thread::{self, JoinHandle};
 
+use super::peer;
 use crate::deadline::IO_TIMEOUT;
 
 /// The number of messages that can wait at a gate. Further ones stay in the socket.
@@ -34,7 +35,7 @@ impl Gate for Open {
     }
 }
 
-/// A loopback port that hands each connection to a function. The port is free again once this is dropped.
+/// A loopback port that hands each connection of [this user](peer) to a function. Dropping it frees the port.
 #[derive(Debug)]
 pub struct Listener {
     address: SocketAddr,
@@ -52,7 +53,7 @@ impl Listener {
         let acceptor = thread::Builder::new().spawn(move || {
             for stream in socket.incoming().take_while(|_| !should_stop.load(Ordering::SeqCst)) {
                 // An error needs no report, because the client sees its connection close.
-                let _ = stream.and_then(&accept);
+                let _ = stream.ok().and_then(peer::admit).map(&accept);
             }
         })?;
         Ok(Listener { address, is_closed, acceptor: Some(acceptor) })
@@ -89,7 +90,16 @@ impl ProxiedConnection {
         requests: impl Gate,
         replies: impl Gate,
     ) -> io::Result<ProxiedConnection> {
-        let server = TcpStream::connect_timeout(&target, IO_TIMEOUT)?;
+        ProxiedConnection::join(client, TcpStream::connect_timeout(&target, IO_TIMEOUT)?, requests, replies)
+    }
+
+    /// Like [`forward`](Self::forward), with a connection to the server that is already open.
+    pub fn join(
+        client: TcpStream,
+        server: TcpStream,
+        requests: impl Gate,
+        replies: impl Gate,
+    ) -> io::Result<ProxiedConnection> {
         client.set_nodelay(true)?;
         server.set_nodelay(true)?;
         let connection = ProxiedConnection { client: Arc::new(client), server: Arc::new(server) };

@@ -3,6 +3,7 @@
 pub mod endpoint;
 pub mod forward;
 pub mod heartbeat;
+pub mod peer;
 pub mod secret;
 pub mod stream;
 pub mod tls;

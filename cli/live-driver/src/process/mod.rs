@@ -11,9 +11,13 @@ use std::process::Command;
 use std::{env, fs};
 
 use locklab_core::tr;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tempfile::TempDir;
 
 use crate::error::LiveError;
+
+/// The file descriptor limit to request, which is the maximum on macOS. Parallel runs exceed the usual 1,024.
+const WANTED_DESCRIPTORS: u64 = 10_240;
 
 /// Returns a command that runs a hidden subcommand of the current executable.
 pub fn helper_command(subcommand: &str) -> Result<Command, LiveError> {
@@ -40,6 +44,14 @@ pub fn die_with_parent(command: &mut Command) {
     }
     #[cfg(not(target_os = "linux"))]
     let _ = command;
+}
+
+/// Makes room for the sockets of proxies.
+pub fn raise_descriptor_limit() {
+    let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
+    let wanted = maximum.map_or(WANTED_DESCRIPTORS, |maximum| maximum.min(WANTED_DESCRIPTORS));
+    // If this fails, a run that needs more descriptors reports it.
+    let _ = setrlimit(Resource::Nofile, Rlimit { current: current.map(|current| current.max(wanted)), maximum });
 }
 
 /// Creates a directory for the files of servers, which no other user can enter.

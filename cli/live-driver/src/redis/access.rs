@@ -2,9 +2,13 @@
 //!
 //! The driver, the replicas and the user's own program are the `default` user, which may do anything. A scenario runs
 //! as a user with a list of allowed commands, and may not log in as another.
+//!
+//! Every server needs the run's password. The user's program may take only the host and the port from its URL, so
+//! Locklab logs in for it, once it has [checked who connects](crate::net::peer).
 
 use std::fs;
-use std::net::SocketAddr;
+use std::io::{self, Read, Write};
+use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
 
 use locklab_core::servers::redis::command_names;
@@ -14,8 +18,11 @@ use super::connection::{Info, RedisConnection, items};
 use super::endpoint::RedisEndpoint;
 use super::messages;
 use super::script::may_run_script;
+use crate::deadline::IO_TIMEOUT;
 use crate::error::LiveError;
+use crate::net::forward::{Listener, Open, ProxiedConnection};
 use crate::net::secret::Secret;
+use crate::resp::encode_command;
 
 const SCENARIO_USER: &str = "scenario";
 
@@ -30,37 +37,40 @@ const ALSO_ALLOWED: &str = "CLIENT|GETNAME CLIENT|ID CLIENT|INFO CLIENT|SETNAME 
 /// The settings that a fault may change. An ACL cannot tell them from `dir`, so the driver applies them.
 const FAULT_SETTINGS: [&str; 3] = ["maxmemory", "min-replicas-to-write", "replica-serve-stale-data"];
 
-/// Who can use the local servers of a run.
+/// The password of a run's servers, and the user that its clients are.
 #[derive(Clone, Debug)]
-pub enum ServerAccess {
-    /// Anyone. For the user's own program, which may take only the host and the port from its URL.
-    Open,
-    /// Only those who know the run's secret.
-    Private(Secret),
+pub struct ServerAccess {
+    secret: Secret,
+    clients: ClientUser,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum ClientUser {
+    Scenario,
+    Default,
 }
 
 impl ServerAccess {
-    /// Returns the password of every user. On an open server, it only serves to select a user.
-    pub fn password(&self) -> &str {
-        match self {
-            ServerAccess::Open => "open",
-            ServerAccess::Private(secret) => secret.expose(),
-        }
+    /// Creates a new password, for clients that run a scenario's lock.
+    pub fn for_scenario() -> ServerAccess {
+        ServerAccess { secret: Secret::generate(), clients: ClientUser::Scenario }
     }
 
-    /// Returns a line of a configuration file that sets `name` to the secret, or nothing if there is no secret.
-    pub fn setting(&self, name: &str) -> String {
-        match self {
-            ServerAccess::Open => String::new(),
-            ServerAccess::Private(secret) => format!("{name} {}\n", secret.expose()),
-        }
+    /// Creates a new password, for the user's own program, which may send any command.
+    pub fn for_program() -> ServerAccess {
+        ServerAccess { secret: Secret::generate(), clients: ClientUser::Default }
+    }
+
+    /// Returns the password of every user.
+    pub fn password(&self) -> &str {
+        self.secret.expose()
     }
 
     /// Writes the settings of a server that runs in `dir`, and returns the arguments that load them.
     ///
     /// They are not its main configuration file, because a Sentinel makes a server save its role in that.
     pub fn configure(&self, dir: &Path) -> Result<[&'static str; 2], LiveError> {
-        let (name, text) = ("access.conf", self.setting("requirepass") + &self.setting("masterauth"));
+        let (name, text) = ("access.conf", format!("requirepass {0}\nmasterauth {0}\n", self.password()));
         fs::write(dir.join(name), text).map_err(LiveError::temp_file(dir))?;
         Ok(["--include", name])
     }
@@ -68,24 +78,43 @@ impl ServerAccess {
     /// Returns the endpoint for the `default` user of a server or a Sentinel.
     pub fn as_driver(&self, address: SocketAddr) -> RedisEndpoint {
         let mut endpoint = RedisEndpoint::local(address);
-        endpoint.server.password = matches!(self, ServerAccess::Private(_)).then(|| self.password().into());
+        endpoint.server.password = Some(self.password().into());
         endpoint
     }
 
     /// Returns the endpoint for the user that [`add_scenario_user`](Self::add_scenario_user) creates.
     pub fn as_scenario(&self, address: SocketAddr) -> RedisEndpoint {
-        let mut endpoint = RedisEndpoint::local(address);
+        let mut endpoint = self.as_driver(address);
         endpoint.user = Some(SCENARIO_USER.into());
-        endpoint.server.password = Some(self.password().into());
         endpoint
     }
 
-    /// Returns the endpoint for the run's clients. The user's own program may send any command.
+    /// Returns the endpoint for the run's clients.
     pub fn as_client(&self, address: SocketAddr) -> RedisEndpoint {
-        match self {
-            ServerAccess::Open => self.as_driver(address),
-            ServerAccess::Private(_) => self.as_scenario(address),
+        match self.clients {
+            ClientUser::Scenario => self.as_scenario(address),
+            ClientUser::Default => self.as_driver(address),
         }
+    }
+
+    /// Opens a port at which the user's own program reaches `server` without the password.
+    ///
+    /// Each connection is logged in once, and its bytes then pass unread. So `RESET` logs it out for good.
+    pub fn open_login_relay(&self, server: SocketAddr) -> Result<Listener, LiveError> {
+        const OK: [u8; 5] = *b"+OK\r\n";
+        let login = encode_command(&Command::new(["AUTH", self.password()]));
+        let relay = Listener::open(move |client| {
+            let (mut server, mut reply) = (TcpStream::connect_timeout(&server, IO_TIMEOUT)?, [0; OK.len()]);
+            server.write_all(&login)?;
+            server.set_read_timeout(Some(IO_TIMEOUT))?;
+            server.read_exact(&mut reply)?;
+            server.set_read_timeout(None)?;
+            if reply != OK {
+                return Err(io::ErrorKind::PermissionDenied.into());
+            }
+            ProxiedConnection::join(client, server, Open, Open).map(drop)
+        });
+        relay.map_err(LiveError::listen)
     }
 
     /// Creates the user that has only the allowed commands. It lasts until the server stops.
@@ -118,7 +147,7 @@ pub fn is_fault_setting(command: &Command) -> bool {
 pub fn check_allowed(driver: &mut RedisConnection, command: &Command, reply: &Reply) -> Result<(), LiveError> {
     let name = command.name();
     match reply {
-        // No ACL can deny a login, and on an open server it would make the scenario the `default` user.
+        // No ACL can deny a login, so a scenario could otherwise try passwords.
         _ if is_login(command) => Err(messages::denied(&name)),
         // Redis rejects `DEBUG` and `MODULE LOAD` in this way before it consults the ACL.
         Reply::Error(error) if error.starts_with(&format!("ERR {name} command not allowed")) => {

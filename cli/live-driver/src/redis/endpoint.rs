@@ -83,6 +83,12 @@ impl RedisEndpoint {
     pub(crate) fn connect_raw(&self) -> Result<RespConnection, LiveError> {
         let deadline = Deadline::after(self.server.timeout());
         let mut connection = RespConnection::open(&self.server, deadline).map_err(LiveError::connection(self))?;
+        self.log_in(&mut connection, deadline)?;
+        Ok(connection)
+    }
+
+    /// Logs in on a connection that is new or has been reset, and selects the database.
+    pub(crate) fn log_in(&self, connection: &mut RespConnection, deadline: Deadline) -> Result<(), LiveError> {
         let auth = |password| Command::new(["AUTH"].into_iter().chain(self.user.as_deref()).chain([password]));
         let select = (self.database != 0).then(|| Command::new(["SELECT", &self.database.to_string()]));
         for command in self.server.password.as_deref().map(auth).into_iter().chain(select) {
@@ -91,7 +97,7 @@ impl RedisEndpoint {
                 return Err(self.login_error(&reply));
             }
         }
-        Ok(connection)
+        Ok(())
     }
 
     /// Reports a rejected login. A server that does not know `AUTH` echoes its arguments, including the password, so

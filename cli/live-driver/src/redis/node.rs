@@ -119,7 +119,7 @@ impl Node {
         }
         let operator = &mut self.connections()?.operator;
         let reply = operator.run(command)?;
-        // `RESET` logs a connection out, after which an open server would let it do anything.
+        // `RESET` logs a connection out.
         if command.name() == "RESET" && !matches!(reply, Reply::Error(_)) {
             *operator = operator.endpoint().connect()?;
         }

@@ -161,14 +161,19 @@ mod tests {
 
     use super::*;
     use crate::deadline::IO_TIMEOUT;
+    use crate::process::ports::free_port;
+    use crate::redis::access::ServerAccess;
     use crate::redis::server::{LivePersistence, RedisProgram, RedisServer, start_replication};
 
     /// Client A acquires the lock, the master crashes and the replica is promoted. Returns the reply to B's attempt.
     fn acquire_after_failover() -> Reply {
         let dir = tempfile::tempdir().unwrap();
         let program = RedisProgram::find().expect("redis-server is installed: apt-get install redis-server");
+        let access = ServerAccess::for_program();
         let start = |name| {
-            RedisServer::start(&program, dir.path().join(name), LivePersistence::Disabled, Vec::new(), None).unwrap()
+            let (port, dir) = (free_port().unwrap(), dir.path().join(name));
+            RedisServer::start_on(port, access.clone(), &program, dir, LivePersistence::Disabled, Vec::new(), None)
+                .unwrap()
         };
         let (mut master, replica) = (start("master"), start("replica"));
         let relay = Relay::open(master.address()).unwrap();

@@ -16,6 +16,7 @@ use super::messages;
 use crate::clock::shim::ServerClock;
 use crate::deadline::wait_for;
 use crate::error::LiveError;
+use crate::net::forward::Listener;
 use crate::process::ports::free_port;
 use crate::process::server::{ServerProcess, version_line};
 
@@ -101,9 +102,9 @@ pub struct RedisServer {
 }
 
 impl RedisServer {
-    /// Creates the directory, starts an [open](ServerAccess::Open) server in it and waits until it is ready.
+    /// Creates the directory, starts a server with a new password in it and waits until it is ready.
     ///
-    /// `extra_args` are appended to the command line, for example `--maxmemory 1mb`.
+    /// `dir` must be in a private directory. `extra_args` are appended to the command line, as in `--maxmemory 1mb`.
     pub fn start(
         program: &RedisProgram,
         dir: PathBuf,
@@ -111,10 +112,10 @@ impl RedisServer {
         extra_args: Vec<String>,
         clock: Option<ServerClock>,
     ) -> Result<RedisServer, LiveError> {
-        RedisServer::start_on(free_port()?, ServerAccess::Open, program, dir, persistence, extra_args, clock)
+        RedisServer::start_on(free_port()?, ServerAccess::for_program(), program, dir, persistence, extra_args, clock)
     }
 
-    /// Like [`start`](Self::start), on a given port. A private server's `dir` must be in a private directory.
+    /// Like [`start`](Self::start), with a given port and password.
     pub fn start_on(
         port: u16,
         access: ServerAccess,
@@ -155,6 +156,11 @@ impl RedisServer {
     /// Opens a connection with every privilege. It must run no script, and no command from a scenario.
     pub fn connect(&self) -> Result<RedisConnection, LiveError> {
         self.access.as_driver(self.address()).connect()
+    }
+
+    /// Opens a port at which the user's own program needs no password. See [`ServerAccess::open_login_relay`].
+    pub(crate) fn open_login_relay(&self) -> Result<Listener, LiveError> {
+        self.access.open_login_relay(self.address())
     }
 
     /// Creates the user for a scenario's commands, and returns its endpoint. Call this after every start.

@@ -29,6 +29,7 @@ pub struct ServerGroup {
     pub nodes: Vec<Node>,
     /// The network, clocks and Sentinels of local servers that fail over by themselves (Sentinel or Cluster).
     pub deployment: Option<LiveDeployment>,
+    pub access: ServerAccess,
 }
 
 impl ServerGroup {
@@ -56,7 +57,7 @@ impl ServerGroup {
                 node.command(&["CONFIG", "SET", "maxmemory", "1"])?;
             }
         }
-        Ok(ServerGroup { nodes, deployment })
+        Ok(ServerGroup { nodes, deployment, access: access.clone() })
     }
 
     /// Returns the process ids of the local servers and Sentinels.

@@ -29,7 +29,11 @@ fn risks_follow_the_configuration_and_nothing_is_written() {
     );
     let statistics: String = call(server.port(), "INFO commandstats");
     for (command, _) in statistics.lines().filter_map(|line| line.strip_prefix("cmdstat_")?.split_once(':')) {
-        assert!(["ping", "info", "config|get", "command|info", "client|setinfo"].contains(&command), "{command}");
+        // `CONFIG RESETSTAT` ends the start of the test server.
+        assert!(
+            ["ping", "info", "config|get", "config|resetstat", "command|info", "client|setinfo"].contains(&command),
+            "{command}"
+        );
     }
 
     call::<()>(server.port(), "CONFIG SET maxmemory-policy noeviction appendonly yes appendfsync always");

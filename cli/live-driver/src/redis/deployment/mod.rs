@@ -125,7 +125,7 @@ impl LiveDeployment {
     /// Gives a server that has just started the role that it had before.
     pub fn join(&self, id: NodeId, node: &mut Node) -> Result<(), LiveError> {
         let master = self.masters[usize::from(id.0)];
-        self.mesh.route(Ipv4Addr::LOCALHOST.into(), self.port(id), node.process().address());
+        self.route_clients(id, node.process().address());
         if self.replication.is_cluster() {
             // Let the driver read the node's keys even if it is a replica or the cluster is down.
             node.allow_replica_reads()?;
@@ -134,6 +134,11 @@ impl LiveDeployment {
             node.command(&["REPLICAOF", "127.0.0.1", &self.port(master).to_string()])?;
         }
         wait_for("the start of replication", || Ok(master.is_none() || self.reported_master(node)?.is_some()))
+    }
+
+    /// Forwards to `target` whoever connects to a server's announced port and is no server: a Sentinel or a program.
+    pub fn route_clients(&self, id: NodeId, target: SocketAddr) {
+        self.mesh.route(Ipv4Addr::LOCALHOST.into(), self.port(id), target);
     }
 
     /// Advances a new cluster node's clock until it accepts commands, then removes the rest of [`CLUSTER_HEAD_START`].

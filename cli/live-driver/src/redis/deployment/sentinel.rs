@@ -146,7 +146,7 @@ fn configuration(
     let peers = all_ports.into_iter().filter(|peer| *peer != port);
     let peers: String =
         peers.map(|peer| format!("sentinel known-sentinel {MASTER_NAME} 127.0.0.1 {peer} {peer:040}\n")).collect();
-    let (password, own_password) = (access.password(), access.setting("requirepass"));
+    let password = access.password();
     format!(
         "port {port}\n\
          bind 127.0.0.1\n\
@@ -159,6 +159,7 @@ fn configuration(
          sentinel auth-pass {MASTER_NAME} {password}\n\
          sentinel rename-command {MASTER_NAME} CLIENT EXISTS\n\
          sentinel rename-command {MASTER_NAME} SUBSCRIBE EXISTS\n\
-         {own_password}{peers}"
+         requirepass {password}\n\
+         {peers}"
     )
 }
