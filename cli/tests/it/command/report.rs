@@ -143,7 +143,7 @@ fn batch_has_one_line_and_one_test_case_per_run() {
     );
     let result = locklab(&["run", GC_PAUSE, "--format", "junit"]);
     assert_eq!(result.stdout.matches(" classname=\"expiry/gc-pause\"").count(), 2);
-    assert!(result.stdout.contains("tests=\"2\" skipped=\"0\" failures=\"0\""), "{}", result.stdout);
+    assert!(result.stdout.contains("tests=\"2\" skipped=\"0\" errors=\"0\" failures=\"0\""), "{}", result.stdout);
 }
 
 #[test]
