@@ -13,6 +13,7 @@ use locklab_core::replay::ChoiceSpec;
 use locklab_core::time::Span;
 use locklab_core::tr;
 
+use super::EarlyEnd;
 use crate::error::{CliError, Exit};
 use crate::input::external::ExternalArgs;
 use crate::input::options::LiveArgs;
@@ -58,7 +59,7 @@ pub fn capture(
     _limits: (Duration, u64),
     _sink: &mut dyn FnMut(usize, &[u8]),
     _language: Language,
-) -> Result<Option<CliError>, CliError> {
+) -> Result<Option<EarlyEnd>, CliError> {
     Err(unsupported())
 }
 
@@ -67,7 +68,7 @@ pub fn capture_program(
     _binary: Option<&Path>,
     _sink: &mut dyn FnMut(usize, &[u8]),
     _language: Language,
-) -> Result<bool, CliError> {
+) -> Result<Option<EarlyEnd>, CliError> {
     Err(unsupported())
 }
 

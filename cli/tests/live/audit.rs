@@ -49,7 +49,22 @@ fn program_that_fails_does_not_pass() {
     let shell = "cd examples/classic; python3 -B -c 'import locks; a = locks.V4(\"job\", 60000, None); \
         a.try_acquire(); a.release(); exit(1)'";
     let output = locklab(&["audit", "--app", shell]);
-    assert!(output.code == Some(2) && output.stdout.starts_with("No defect"), "{}{}", output.stdout, output.stderr);
+    assert!(output.code == Some(2) && output.stdout.starts_with("Incomplete"), "{}{}", output.stdout, output.stderr);
+}
+
+#[test]
+fn program_that_is_interrupted_does_not_pass() {
+    let dir = tempfile::tempdir().unwrap();
+    let shell = format!(
+        "cd examples/classic; python3 -B -c 'import locks; a = locks.V4(\"job\", 60000, None); a.try_acquire(); \
+        a.release(); [locks.redis(\"PING\") for _ in range(100)]'; touch {}/done; sleep 100",
+        dir.path().display()
+    );
+    let audit = command(&["audit", "--app", &shell]).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+    wait_until("the lock has been used", || dir.path().join("done").exists());
+    kill_process(Pid::from_child(&audit), Signal::INT).unwrap();
+    let output = audit.wait_with_output().unwrap();
+    assert!(output.status.code() == Some(3) && output.stdout.starts_with(b"Incomplete"), "{output:?}");
 }
 
 #[test]
@@ -71,7 +86,9 @@ fn every_master_of_a_cluster_is_captured_until_the_size_limit() {
     let output = audit.wait_with_output().unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(stderr.starts_with("note: MONITOR slows") && stderr.contains("--max-mb"), "{stderr}");
-    assert_eq!(serde_json::from_slice::<Value>(&output.stdout).unwrap()["families"].as_array().unwrap().len(), 3);
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!(report["families"].as_array().unwrap().len(), 3);
+    assert!(report["incomplete"][0]["en"].as_str().unwrap().contains("--max-mb"), "{report}");
 }
 
 #[test]

@@ -6,9 +6,8 @@ mod drafts;
 
 use std::time::Duration;
 
-use locklab_core::audit::Audit;
+use locklab_core::audit::{Audit, AuditVerdict};
 use locklab_core::i18n::Language;
-use locklab_core::lock_review::FindingClass;
 use locklab_core::time::Span;
 use locklab_core::tr;
 
@@ -16,6 +15,7 @@ use crate::error::{CliError, Exit};
 use crate::input::kind::ArgumentKind;
 use crate::output::data;
 use crate::output::format::Format;
+use crate::platform::EarlyEnd;
 use crate::{input, platform};
 
 const DEFAULT_DURATION: Span = Span::from_secs(60);
@@ -33,18 +33,22 @@ pub fn audit(args: &AuditArgs, language: Language) -> Result<Exit, CliError> {
 
     let mut audit = Audit::new(&args.keys).accepting(&args.accept)?;
     let mut sink = |server_index, bytes: &[u8]| audit.push(server_index, bytes);
-    let mut capture_error = None;
-    let mut has_program_failed = false;
-    if let Some(file) = &args.file {
+    let early_end = if let Some(file) = &args.file {
         input::stream(file, &mut |bytes| sink(/* server_index */ 0, bytes))?;
+        None
     } else if let Some(command) = &args.app {
         // The program's own output goes to the terminal.
         let _screen = crate::output::idle_timer::ScreenUse::begin();
-        has_program_failed = !platform::capture_program(command, args.server_binary.as_deref(), &mut sink, language)?;
+        platform::capture_program(command, args.server_binary.as_deref(), &mut sink, language)?
     } else {
         let duration = Duration::from_micros(args.duration.unwrap_or(DEFAULT_DURATION).micros());
         let max_bytes = u64::from(args.max_mb.unwrap_or(DEFAULT_MAX_MB)) * 1_000_000;
-        capture_error = platform::capture(&args.external, (duration, max_bytes), &mut sink, language)?;
+        platform::capture(&args.external, (duration, max_bytes), &mut sink, language)?
+    };
+    let mut capture_error = None;
+    if let Some(EarlyEnd { cause, error }) = early_end {
+        audit.cut_short(cause);
+        capture_error = error;
     }
     // If the capture broke off, that is the likely cause of any error here.
     let report = audit.finish().map_err(|error| capture_error.take().unwrap_or(error.into()))?;
@@ -58,20 +62,16 @@ pub fn audit(args: &AuditArgs, language: Language) -> Result<Exit, CliError> {
     if let Some(dir) = &args.draft {
         drafts::write(&report, dir, language)?;
     }
-    // An incomplete audit must not pass, even if it has found no defect.
-    let has_no_defect = report.count(FindingClass::Defect) == 0;
-    if has_program_failed && has_no_defect {
-        return Err(CliError::input(tr!("the program failed, so the audit may have missed some of its locks")));
-    }
-    if has_no_defect && capture_error.is_none() && !report.not_understood.is_empty() {
-        return Err(CliError::input(tr!(
+    match (report.verdict, capture_error) {
+        (AuditVerdict::Defects, _) => Ok(Exit::Failure),
+        (_, Some(error)) => Err(error),
+        (AuditVerdict::NotUnderstood, None) => Err(CliError::input(tr!(
             "a lock was not understood; review it with locklab review --exec, or select the others with --key"
-        )));
-    }
-    if has_no_defect && capture_error.is_none() && report.has_unknown_clients() {
-        return Err(CliError::input(tr!(
+        ))),
+        (AuditVerdict::UnknownClients, None) => Err(CliError::input(tr!(
             "the log cannot tell the clients of a Unix socket apart; capture over TCP, or select other locks with --key"
-        )));
+        ))),
+        (AuditVerdict::Incomplete, None) => Ok(Exit::NoResult),
+        (AuditVerdict::NoDefect, None) => Ok(Exit::Success),
     }
-    capture_error.map_or(Ok(Exit::success_if(has_no_defect)), Err)
 }

@@ -13,16 +13,17 @@ use crate::error::CliError;
 use crate::execution::interrupt::Interrupt;
 use crate::input::external::ExternalArgs;
 use crate::output::note::note;
+use crate::platform::EarlyEnd;
 
 /// Passes the `MONITOR` output of an external Redis to `sink`, up to the `limits` on duration and bytes.
 ///
-/// Returns `Ok(Some(error))` if an error ended the capture early, so that the partial log can still be audited.
+/// An error during the capture is an [`EarlyEnd`], so that the partial log can still be audited.
 pub fn capture(
     args: &ExternalArgs,
     limits: (Duration, u64),
     sink: LogSink<'_>,
     language: Language,
-) -> Result<Option<CliError>, CliError> {
+) -> Result<Option<EarlyEnd>, CliError> {
     if args.redis.len() > 1 {
         return Err(CliError::input(tr!("an audit reads one deployment, but --redis was given more than once"))
             .hint(tr!("for a quorum lock, audit one of its nodes")));
@@ -35,24 +36,26 @@ pub fn capture(
         language,
     );
     let interrupt = Interrupt::install();
-    let reason = match locklab_live_driver::capture(&redis, limits, &|| interrupt.is_requested(), sink)? {
+    let cause = match locklab_live_driver::capture(&redis, limits, &|| interrupt.is_requested(), sink)? {
         CaptureEnd::Done => return Ok(None),
-        CaptureEnd::Failed(error) => return Ok(Some(error.into())),
+        CaptureEnd::Failed(error) => {
+            let cause = tr!("the connection to the server failed");
+            return Ok(Some(EarlyEnd { cause, error: Some(error.into()) }));
+        }
         CaptureEnd::TooLarge => tr!("the capture ended early, at the limit of --max-mb"),
         CaptureEnd::Behind => tr!("the capture ended early, because it could not keep up with the server"),
     };
-    note(&reason, language);
-    Ok(None)
+    note(&cause, language);
+    Ok(Some(EarlyEnd { cause, error: None }))
 }
 
-/// Runs a program against a temporary Redis and passes its Redis commands to `sink`. Returns whether the program
-/// succeeded, and fails if it sent no command.
+/// Runs a program against a temporary Redis and passes its Redis commands to `sink`. Fails if it sent none.
 pub fn capture_program(
     command: &str,
     binary: Option<&Path>,
     sink: LogSink<'_>,
     language: Language,
-) -> Result<bool, CliError> {
+) -> Result<Option<EarlyEnd>, CliError> {
     let mut is_empty = true;
     let interrupt = Interrupt::install();
     let failure =
@@ -60,14 +63,18 @@ pub fn capture_program(
             is_empty = false;
             sink(server, line);
         })?;
-    if interrupt.is_requested() {
-        note(&tr!("interrupted; the audit covers only the commands so far"), language);
-    } else if let Some(status) = &failure {
-        note(&tr!("the program failed ({status})", status), language);
+    let early_end = if interrupt.is_requested() {
+        Some(EarlyEnd { cause: tr!("the program was interrupted"), error: None })
+    } else {
+        let error = CliError::input(tr!("the program failed, so the audit may have missed some of its locks"));
+        failure.map(|status| EarlyEnd { cause: tr!("the program failed ({status})", status), error: Some(error) })
+    };
+    if let Some(EarlyEnd { cause, .. }) = &early_end {
+        note(cause, language);
     }
     if is_empty {
         return Err(CliError::input(tr!("the program sent no command to the temporary Redis"))
             .hint(tr!("make it connect to the URL in the environment variable REDIS_URL")));
     }
-    Ok(failure.is_none() && !interrupt.is_requested())
+    Ok(early_end)
 }

@@ -2,7 +2,9 @@
 
 use std::fs;
 
-use super::{locklab, locklab_with};
+use serde_json::Value;
+
+use super::{locklab, locklab_with, workspace};
 
 const LOG: &str = "core/tests/it/data/monitor/get-then-del.txt";
 
@@ -39,9 +41,11 @@ fn an_unfinished_draft_is_not_reviewed() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn only_accepted_defects_of_understood_locks_pass() {
     for (options, code, expected) in [
-        (&["--accept", "no-expiry"][..], 0, "(happened, accepted)"),
+        // The log lacks the sources of the lock's scripts.
+        (&["--accept", "no-expiry"][..], 3, "(happened, accepted)"),
         (&["--accept", "no-expiry:release"], 1, "did not occur"),
         (&["--accept", "no-such-id"], 2, "unknown finding"),
         (&["--key", "lock.event:*"], 2, "No verdict"),
@@ -51,6 +55,8 @@ fn only_accepted_defects_of_understood_locks_pass() {
         let output = result.stdout + &result.stderr;
         assert!(result.code == Some(code) && output.contains(expected), "{options:?}: {output}");
     }
+    let result = locklab(&["audit", "docs/examples/monitor-ttl-1s.txt", "--accept", "work-outlasts-lease"]);
+    assert_eq!(result.code, Some(0), "{}", result.stdout);
 }
 
 #[test]
@@ -68,6 +74,70 @@ fn a_log_that_cannot_tell_the_clients_apart_says_so_and_does_not_pass() {
         let error = result.stderr.split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(result.code == Some(2) && result.stdout.starts_with(start), "{}{error}", result.stdout);
         assert!(error.contains("cannot tell the clients of a Unix socket apart"), "{error}");
+    }
+}
+
+/// Returns the log of the guide's example in which no lease expires.
+fn sound_log() -> String {
+    fs::read_to_string(workspace().join("docs/examples/monitor-ttl-10s.txt")).unwrap()
+}
+
+/// Returns a line that can follow [`sound_log`].
+fn later(second: u32, command: &str) -> String {
+    format!("17985962{second:02}.000000 [0 127.0.0.1:1] \"{}\"\n", command.replace(' ', "\" \""))
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn unreadable_lines_make_the_audit_incomplete_in_every_format() {
+    let dir = tempfile::tempdir().unwrap();
+    let files = ["r.txt", "r.md", "r.html", "r.json"].map(|name| dir.path().join(name).display().to_string());
+    let mut arguments = vec!["audit", "cli/tests/it/command/inputs/unreadable-lines.txt"];
+    arguments.extend(files.iter().flat_map(|file| ["-o", file]));
+    assert_eq!(locklab(&arguments).code, Some(3));
+    let [documents @ .., json] = files.map(|file| fs::read_to_string(file).unwrap());
+    for document in documents {
+        assert!(document.contains("Incomplete: no defect seen") && document.contains("from line 13"), "{document}");
+    }
+    assert_eq!(json.parse::<Value>().unwrap()["verdict"], "incomplete");
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn whatever_can_hide_a_defect_gives_exit_code_3() {
+    let (log, held) = (sound_log(), later(0, "SET order:9 9f86d0819f86d081 NX PX 10000"));
+    for (addition, reason) in [
+        ("1798596200.000000 [0 127.0.0.1:1] \"SET\" \"ord".to_owned(), "could not be read"),
+        (later(0, "PING").replace('\n', " ") + &held, "could not be read"),
+        (later(0, &format!("SET {} 1 NX EX 9", "k".repeat(2_000))), "were not followed"),
+        (held.clone() + &later(1, "SWAPDB 0 1"), "were forgotten"),
+        (held.clone() + &later(30, "PING"), "stopped working"),
+    ] {
+        let result = locklab_with(&["audit", "-"], &[], (log.clone() + &addition).as_bytes());
+        let text = result.stdout;
+        assert!(result.code == Some(3) && text.starts_with("Incomplete") && text.contains(reason), "{reason}: {text}");
+    }
+    let lock = later(0, "SET job 9f86d0819f86d081 NX PX 10000");
+    let filtered = lock.clone() + &later(1, "DEL job") + &later(2, "EVALSHA 6fbe84d1 1 other");
+    for (log, options, reason) in [
+        (lock, &["--key", "job"][..], "Not fully examined"),
+        (filtered, &["--accept", "no-owner-check"], "`[0 lua]` lines of its scripts"),
+    ] {
+        let result = locklab_with(&[&["audit", "-"], options].concat(), &[], log.as_bytes());
+        assert!(result.code == Some(3) && result.stdout.contains(reason), "{reason}: {}", result.stdout);
+    }
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test slow"]
+fn a_defect_outranks_unreadable_lines_and_harmless_lines_do_not_count() {
+    let damaged = fs::read_to_string(workspace().join(LOG)).unwrap() + "damaged\n";
+    let pasted = format!("$ redis-cli monitor\n\n# staging\r\n+OK\n{}  \n^C\n", sound_log());
+    for (log, code, verdict, reasons) in [(damaged, 1, "defects", 1), (pasted, 0, "no-defect", 0)] {
+        let result = locklab_with(&["audit", "-", "--format", "json"], &[], log.as_bytes());
+        let report: Value = result.stdout.parse().expect(&result.stderr);
+        assert_eq!((result.code, report["verdict"].as_str()), (Some(code), Some(verdict)));
+        assert_eq!(report["incomplete"].as_array().unwrap().len(), reasons, "{}", report["incomplete"]);
     }
 }
 

@@ -17,6 +17,7 @@ use super::excerpt::LogLine;
 use super::finding::{AuditFinding, Certainty};
 use super::report::{AuditReport, FamilyReport, LogSummary, NotUnderstood};
 use super::statistics::{BUCKETS_PER_TTL, HoldTime, Longest, Margin, Statistics};
+use super::verdict::AuditVerdict;
 
 /// The share of the TTL that one bar of a plot covers.
 const PERCENT_PER_BUCKET: usize = 100 / BUCKETS_PER_TTL;
@@ -53,6 +54,9 @@ impl AuditReport {
             for lock in self.not_understood.iter().take(limit) {
                 doc.paragraph(lock.description());
             }
+        });
+        doc.field_with(TextTone::Warning.text(tr!("Gaps")), |doc| {
+            self.incomplete.iter().for_each(|reason| doc.paragraph(reason));
         });
         for note in &self.notes {
             doc.field(TextTone::Muted.text(tr!("Note")), note);
@@ -119,27 +123,22 @@ impl AuditReport {
     fn headline(&self) -> Inline {
         let defects = self.count(FindingClass::Defect);
         let totals = self.totals();
-        if defects > 0 {
-            let sentence = tr!("The audit found {defects} defect" | "The audit found {defects} defects", defects);
-            let counts = tr!("Defects: {defects} ({totals})", defects, totals);
-            return Inline::from(counts).or_on_web(sentence).with_tone(TextTone::Error);
-        }
-        let is_incomplete = self
-            .families
-            .iter()
-            .any(|family| !family.unexamined.is_empty() || family.statistics.hold_time.maximum == Longest::Unknown);
-        let text = if !self.not_understood.is_empty() {
-            tr!("No verdict: a lock was not understood")
-        } else if self.has_unknown_clients() {
-            tr!("No verdict: the log cannot tell the clients apart")
-        } else if self.sum(|family| family.statistics.overlaps) > 0 {
-            tr!("Holders overlapped")
-        } else if self.accepted_count() > 0 {
-            tr!("No new defect seen")
-        } else if is_incomplete {
-            tr!("Incomplete: no defect seen, but one may be possible")
-        } else {
-            tr!("No defect in this log")
+        let has_overlaps = self.sum(|family| family.statistics.overlaps) > 0;
+        let text = match self.verdict {
+            AuditVerdict::Defects => {
+                let sentence = tr!("The audit found {defects} defect" | "The audit found {defects} defects", defects);
+                let counts = tr!("Defects: {defects} ({totals})", defects, totals);
+                return Inline::from(counts).or_on_web(sentence).with_tone(TextTone::Error);
+            }
+            AuditVerdict::NotUnderstood => tr!("No verdict: a lock was not understood"),
+            AuditVerdict::UnknownClients => tr!("No verdict: the log cannot tell the clients apart"),
+            AuditVerdict::Incomplete if has_overlaps => {
+                tr!("Incomplete: holders overlapped, and a defect may be hidden")
+            }
+            AuditVerdict::Incomplete => tr!("Incomplete: no defect seen, but one may be possible"),
+            AuditVerdict::NoDefect if has_overlaps => tr!("Holders overlapped"),
+            AuditVerdict::NoDefect if self.accepted_count() > 0 => tr!("No new defect seen"),
+            AuditVerdict::NoDefect => tr!("No defect in this log"),
         };
         Inline::from(tr!("{text} ({totals})", text, totals)).or_on_web(text).with_tone(TextTone::Warning)
     }

@@ -52,6 +52,7 @@ mod store;
 mod syntax;
 mod tally;
 mod tracker;
+mod verdict;
 mod waiters;
 
 pub use draft::DraftDefinition;
@@ -62,5 +63,6 @@ pub use finding::{AuditFinding, Certainty};
 pub use report::{AuditReport, FamilyReport, LogSummary, NotUnderstood};
 pub use session::Audit;
 pub use statistics::{HoldTime, Longest, Margin, Statistics};
+pub use verdict::AuditVerdict;
 
 locklab_i18n::translations!();

@@ -41,6 +41,10 @@ pub(super) struct Line {
     pub command: Command,
 }
 
+/// The number of a line that cannot be read.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Unreadable(pub u64);
+
 /// Returns whether an address is that of all clients of a Unix socket, and so names no connection. Redis writes it as
 /// `unix:PATH`. Its other form for a client without a port is `PATH:0`.
 pub(super) fn is_socket(address: &str) -> bool {
@@ -67,8 +71,8 @@ struct Wrapped {
 }
 
 impl Reader {
-    /// Passes each complete command to `out`, and `None` for each line that cannot be read.
-    pub fn push(&mut self, bytes: &[u8], out: &mut impl FnMut(Option<Line>)) {
+    /// Passes each complete command to `out`, and each line that cannot be read.
+    pub fn push(&mut self, bytes: &[u8], out: &mut impl FnMut(Result<Line, Unreadable>)) {
         for piece in bytes.split_inclusive(|byte| *byte == b'\n') {
             if self.unfinished.len() <= MAX_LINE_BYTES {
                 self.unfinished.extend_from_slice(piece);
@@ -80,14 +84,14 @@ impl Reader {
     }
 
     /// Ends the input.
-    pub fn finish(&mut self, out: &mut impl FnMut(Option<Line>)) {
+    pub fn finish(&mut self, out: &mut impl FnMut(Result<Line, Unreadable>)) {
         self.end_line(out);
         if let Some(line) = self.last.take() {
-            out(Some(line.joined()));
+            out(Ok(line.joined()));
         }
     }
 
-    fn end_line(&mut self, out: &mut impl FnMut(Option<Line>)) {
+    fn end_line(&mut self, out: &mut impl FnMut(Result<Line, Unreadable>)) {
         self.number += 1;
         // Redis escapes every byte outside ASCII, so a no-break space is a space that a chat or a web page replaced.
         if !self.unfinished.is_ascii()
@@ -98,7 +102,7 @@ impl Reader {
         }
         let text = self.unfinished.trim_ascii();
         // `OK` is the server's reply to `MONITOR` itself.
-        let is_ignored = matches!(text, b"" | b"OK" | b"+OK");
+        let is_ignored = matches!(text, b"" | b"OK" | b"+OK") || is_prompt(text);
         let is_remark = REMARK_MARKS.iter().any(|mark| text.starts_with(mark)) && parse(self.number, text).is_none();
         if !is_ignored && !is_remark {
             let previous = self.last.take();
@@ -107,7 +111,7 @@ impl Reader {
                 self.last = previous.and_then(|line| line.continued(text));
             } else {
                 if let Some(line) = previous {
-                    out(Some(line.joined()));
+                    out(Ok(line.joined()));
                 }
                 self.last = parse(self.number, text).map(|line| Wrapped {
                     line,
@@ -116,7 +120,7 @@ impl Reader {
                 });
             }
             if self.last.is_none() {
-                out(None);
+                out(Err(Unreadable(self.number)));
             }
         }
         self.unfinished.clear();
@@ -140,6 +144,12 @@ impl Wrapped {
         let command = self.line.command.args().iter().cloned().chain(self.more_arguments).collect();
         Line { command, ..self.line }
     }
+}
+
+/// Returns whether a line is the command that began a pasted log, such as `$ redis-cli monitor`.
+fn is_prompt(text: &[u8]) -> bool {
+    let last_word = text.rsplit(u8::is_ascii_whitespace).next().unwrap_or_default();
+    last_word.eq_ignore_ascii_case(b"MONITOR") && !text.contains(&b'"')
 }
 
 /// Parses a line. Text before the timestamp, such as `> ` or `grep`'s line number, is ignored.
@@ -185,7 +195,9 @@ fn parse_arguments(mut text: &[u8]) -> Option<Vec<Bytes>> {
     // `"a" ...` omits arguments. In `"a"b"`, the second quote has lost its backslash and does not end the value.
     let is_shortened = ["...", "…"].iter().any(|ellipsis| text.trim_ascii_start().starts_with(ellipsis.as_bytes()));
     let is_inside_value = text.first().is_some_and(|byte| !byte.is_ascii_whitespace()) && text.contains(&b'"');
-    (!is_shortened && !is_inside_value).then_some(arguments)
+    // What looks like a comment is the next command, if the line break between them was lost.
+    let has_next_command = text.windows(3).any(|bytes| bytes == b"] \"");
+    (!is_shortened && !is_inside_value && !has_next_command).then_some(arguments)
 }
 
 /// Appends the quoted string at the start of `text` to `buffer`, and returns what follows its closing quote.
@@ -234,7 +246,7 @@ mod tests {
             reader.push(chunk, &mut |line| lines.push(line));
         }
         reader.finish(&mut |line| lines.push(line));
-        lines.into_iter().map(|line| line.map(|line| format!("{} {}", line.number, line.command))).collect()
+        lines.into_iter().map(|line| line.ok().map(|line| format!("{} {}", line.number, line.command))).collect()
     }
 
     #[test]
@@ -252,6 +264,7 @@ mod tests {
         assert_eq!(read(&format!("{start}\n\"v\" \"N")), [None]);
         assert_eq!(read(&format!("{start} \"v\nalue\" \"NX\"")), [None, None]);
         assert_eq!(read(&format!("{start} \"v\" ...")), [None]);
+        assert_eq!(read(&format!("{start} \"v\" 2.000000 [0 lua] \"DEL\" \"k\"")), [None]);
         assert_eq!(read(&format!("{start}\u{a0}\"v\"\u{a0}\"NX\"")), [Some("2 SET k v NX".to_owned())]);
         assert_eq!(read(&format!("{start} \"v\" <- not \"NX\"\n# why?")), [Some("2 SET k v".to_owned())]);
     }
@@ -262,6 +275,6 @@ mod tests {
         let mut lines = Vec::new();
         let log = format!("1.000000 [0 lua] \"DEL\"\n{half}{half}");
         Reader::default().push(log.as_bytes(), &mut |line| lines.push(line));
-        assert_eq!(lines, [None]);
+        assert_eq!(lines, [Err(Unreadable(3))]);
     }
 }

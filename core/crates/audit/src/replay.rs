@@ -14,7 +14,7 @@ use super::count::Count;
 use super::durations::rounded;
 use super::entry::Entry;
 use super::family::FamilyId;
-use super::line::Line;
+use super::line::{Line, Unreadable};
 use super::recent::{KeyId, Recent};
 use super::request::Request;
 use super::store::Store;
@@ -60,14 +60,18 @@ struct Importance {
 }
 
 impl Replay {
-    /// Adds a line, or `None` for one that could not be read.
-    pub fn push(&mut self, line: Option<Line>, tally: &mut Tally) {
-        let Some(line) = line else { return self.skip_line(tally) };
+    /// Adds the next line.
+    pub fn push(&mut self, line: Result<Line, Unreadable>, tally: &mut Tally) {
+        let line = match line {
+            Ok(line) => line,
+            Err(Unreadable(number)) => return self.skip_line(number, tally),
+        };
         tally.count_line(&line);
+        let number = line.number;
         match self.assembler.push(line) {
             Ok(Some(request)) => self.apply(request, tally),
             Ok(None) => {}
-            Err(StrayScriptCommand) => self.skip_line(tally),
+            Err(StrayScriptCommand) => self.skip_line(number, tally),
         }
     }
 
@@ -82,11 +86,12 @@ impl Replay {
         }
     }
 
-    fn skip_line(&mut self, tally: &mut Tally) {
+    fn skip_line(&mut self, number: u64, tally: &mut Tally) {
         if let Some(request) = self.assembler.interrupt() {
             self.apply(request, tally);
         }
         tally.log.skipped_lines += 1;
+        tally.log.first_skipped_line.get_or_insert(number);
         self.gaps.unreadable = self.now;
     }
 
@@ -105,8 +110,12 @@ impl Replay {
             "FLUSHDB" => self.flush(&request, tally, |id| id.database == request.database),
             _ => tally.add_source(&request),
         }
-        for key in request.keys().filter(|key| key.len() <= MAX_KEY_BYTES) {
-            self.apply_to_key(KeyId { database: request.database, key: key.clone() }, &request, tally);
+        for key in request.keys() {
+            if key.len() <= MAX_KEY_BYTES {
+                self.apply_to_key(KeyId { database: request.database, key: key.clone() }, &request, tally);
+            } else if tally.may_take_lock(&request, key) {
+                tally.log.overlong_keys += 1;
+            }
         }
         if self.entries > MAX_ENTRIES {
             self.make_room(tally);

@@ -19,6 +19,7 @@ use super::family::{Family, FamilyId};
 use super::finding::{AuditFinding, follows_from_commands, observed_findings};
 use super::hold::Hold;
 use super::statistics::Statistics;
+use super::verdict::AuditVerdict;
 
 /// The version of the JSON format that this build writes.
 pub(super) const VERSION: u32 = 2;
@@ -31,6 +32,10 @@ const HOLDS_PER_OVERWRITE: u64 = 10;
 pub struct AuditReport {
     /// The format version.
     pub version: u32,
+    /// The result.
+    pub verdict: AuditVerdict,
+    /// The reasons why a defect may be hidden. An audit that has any does not pass.
+    pub incomplete: Vec<Text>,
     /// What was read.
     pub log: LogSummary,
     /// The lock families: those with defects first, then by the number of holds.
@@ -65,6 +70,8 @@ pub struct LogSummary {
     pub duration: Span,
     /// The number of lines that could not be read.
     pub skipped_lines: u64,
+    /// The number of the first such line, from 1.
+    pub first_skipped_line: Option<u64>,
     /// The number of commands that Locklab's model of Redis does not have.
     pub unknown_commands: u64,
     /// The number of script calls, if the log has no `[0 lua]` line at all. Otherwise zero.
@@ -77,6 +84,8 @@ pub struct LogSummary {
     pub backward_steps: u64,
     /// The number of lock keys that were forgotten early, because of a flush, a jump in time or the memory limit.
     pub forgotten_keys: u64,
+    /// The number of requests that may have taken a lock whose key is too long to follow.
+    pub overlong_keys: u64,
 }
 
 /// The keys of one kind of lock.

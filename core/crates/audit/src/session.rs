@@ -8,7 +8,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use locklab_api::Error;
-use locklab_i18n::tr;
+use locklab_i18n::{Text, tr};
 use locklab_lock_review::check_accepted;
 use locklab_view::document::Remark;
 
@@ -20,6 +20,7 @@ use super::line::Reader;
 use super::replay::Replay;
 use super::report::{AuditReport, FamilyReport, LogSummary, NotUnderstood, VERSION};
 use super::tally::Tally;
+use super::verdict::AuditVerdict;
 
 /// The maximum number of drafts that are reviewed.
 const MAX_REVIEWED: usize = 16;
@@ -31,6 +32,8 @@ pub struct Audit {
     tally: Tally,
     max_reviewed: usize,
     accepted: Vec<String>,
+    /// Why the logs end too early, if they do.
+    early_end: Option<Text>,
 }
 
 /// The log of one server, as far as it has been read.
@@ -44,7 +47,13 @@ impl Audit {
     /// Starts an audit. Each of `keys` is a glob pattern such as `order:*` that selects one family of locks. Without
     /// any pattern, the audit finds the locks by itself.
     pub fn new(keys: &[String]) -> Audit {
-        Audit { servers: BTreeMap::new(), tally: Tally::new(keys), max_reviewed: MAX_REVIEWED, accepted: Vec::new() }
+        Audit {
+            servers: BTreeMap::new(),
+            tally: Tally::new(keys),
+            max_reviewed: MAX_REVIEWED,
+            accepted: Vec::new(),
+            early_end: None,
+        }
     }
 
     /// Marks findings such as `no-owner-check:release` as accepted, so that they do not fail the audit.
@@ -66,6 +75,11 @@ impl Audit {
     pub fn push(&mut self, server: usize, bytes: &[u8]) {
         let ServerLog { reader, replay } = self.servers.entry(server).or_default();
         reader.push(bytes, &mut |line| replay.push(line, &mut self.tally));
+    }
+
+    /// Notes that the logs end before they should, which makes the audit incomplete. `cause` is a clause.
+    pub fn cut_short(&mut self, cause: Text) {
+        self.early_end = Some(tr!("Commands may be missing: {cause}.", cause));
     }
 
     /// Ends the logs, and reports on their locks.
@@ -91,6 +105,8 @@ impl Audit {
             report.accept(name);
         }
         sort_by_severity(&mut report.families);
+        report.incomplete.extend(self.early_end);
+        report.judge();
         Ok(report)
     }
 }
@@ -121,7 +137,16 @@ fn classify(tally: Tally) -> AuditReport {
         }
     }
     other_families.dedup();
-    AuditReport { version: VERSION, log: tally.log, families, other_families, not_understood, notes: Vec::new() }
+    AuditReport {
+        version: VERSION,
+        verdict: AuditVerdict::Incomplete,
+        incomplete: Vec::new(),
+        log: tally.log,
+        families,
+        other_families,
+        not_understood,
+        notes: Vec::new(),
+    }
 }
 
 /// Reviews the first `limit` complete drafts. A draft has gaps if the log lacks a part of the lock, such as a script.

@@ -12,7 +12,7 @@ use super::line::{Line, is_socket};
 use super::names::Names;
 use super::report::LogSummary;
 use super::request::Request;
-use super::syntax::is_known;
+use super::syntax::{Verb, is_known};
 
 /// A longer key is not followed.
 pub(super) const MAX_KEY_BYTES: usize = 1_024;
@@ -68,6 +68,14 @@ impl Tally {
     pub fn named_family(&self, database: u32, key: &Bytes) -> Option<FamilyId> {
         let pattern = self.patterns.iter().find(|pattern| glob(pattern.as_bytes(), key))?;
         Some(FamilyId { database, name: pattern.clone(), is_read_then_set: false })
+    }
+
+    /// Returns whether a request is for a key that the user has named or, without patterns, writes only if it is free.
+    pub fn may_take_lock(&self, request: &Request, key: &Bytes) -> bool {
+        if self.has_patterns() {
+            return self.named_family(request.database, key).is_some();
+        }
+        request.calls.iter().any(|call| call.syntax.verb == Verb::Create)
     }
 
     /// Returns the family of a possible lock, if the user has given no patterns.
