@@ -14,26 +14,21 @@ const BEFORE_A_CHANGE: [u64; 2] = [1_774_745_700, 1_792_889_700];
 #[test]
 fn a_lease_row_lasts_as_long_when_the_clocks_change() {
     let mut server = Server::start(Store::Mysql);
-    for lock in ["lease-row", "shedlock-jdbc", "shedlock-app-clock"] {
-        let text = edited(PAUSE, Store::Mysql, &["ttl=10m"], &[Edit::switch_to(lock)]).text();
-        let statement = |start: &str| {
-            let line = text.lines().find_map(|line| line.strip_prefix("+ ").filter(|it| it.starts_with(start)));
-            line.expect(&text).split("  --").next().unwrap().replace(":lock_name", "'a'").replace(":owner_token", "'A'")
-        };
-        for start in BEFORE_A_CHANGE {
-            server.clear();
-            let offset = format!("SELECT timestampdiff(MINUTE, from_unixtime({start}), from_unixtime({start} + 600))");
-            assert_ne!(server.observe(&offset).unwrap(), "10", "the server's clocks change");
-            server.observe(&(statement("CREATE TABLE locks") + &statement("INSERT INTO locks").replace(';', "")));
-            let acquired = [0, 299, 301, 599, 601].map(|seconds| {
-                let now = start + seconds;
-                let acquire = statement("UPDATE locks SET locked_by").replace(":now_ms", &format!("{now}000"));
-                server.observe(&format!("SET timestamp = {now}"));
-                let reply = server.sql(OBSERVER, &acquire.replace(":until_ms", &format!("{}000", now + 600)));
-                matches!(reply, SqlReply::Done { count: 1, .. })
-            });
-            assert_eq!(acquired, [true, false, false, false, true], "{text}");
-        }
+    let text = edited(PAUSE, Store::Mysql, &["ttl=10m"], &[Edit::switch_to("lease-row")]).text();
+    let statement = |start: &str| {
+        let line = text.lines().find_map(|line| line.strip_prefix("+ ").filter(|it| it.starts_with(start)));
+        line.expect(&text).split("  --").next().unwrap().replace(":lock_name", "'a'").replace(":owner_token", "'A'")
+    };
+    for start in BEFORE_A_CHANGE {
+        server.clear();
+        let offset = format!("SELECT timestampdiff(MINUTE, from_unixtime({start}), from_unixtime({start} + 600))");
+        assert_ne!(server.observe(&offset).unwrap(), "10", "the server's clocks change");
+        server.observe(&(statement("CREATE TABLE locks") + &statement("INSERT INTO locks").replace(';', "")));
+        let acquired = [0, 299, 301, 599, 601].map(|seconds| {
+            server.observe(&format!("SET timestamp = {}", start + seconds));
+            matches!(server.sql(OBSERVER, &statement("UPDATE locks SET locked_by")), SqlReply::Done { count: 1, .. })
+        });
+        assert_eq!(acquired, [true, false, false, false, true], "{text}");
     }
 }
 

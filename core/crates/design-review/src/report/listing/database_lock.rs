@@ -7,26 +7,18 @@ use locklab_history::time::Span;
 use locklab_locks::dsl::Statement;
 use locklab_locks::{LockSpec, ServerRequirement};
 
-const PLACEHOLDERS: [(&str, &str); 5] = [
-    ("'{key}'", ":lock_name"),
-    ("'{token}'", ":owner_token"),
-    ("{now_ms}", ":now_ms"),
-    ("{until_ms}", ":until_ms"),
-    ("{now_ms + ttl_ms}", ":until_ms"),
-];
+const PLACEHOLDERS: [(&str, &str); 2] = [("'{key}'", ":lock_name"), ("'{token}'", ":owner_token")];
 
 /// The timeout of `GET_LOCK` for a client without a limit. MariaDB does not accept MySQL's -1.
 const YEAR: Span = Span::from_secs(31_536_000);
 
-/// Times are in UTC. `now()` and `from_unixtime()` are in the session's time zone, whose clocks change twice a year.
-const IN_MYSQL: [(&str, &str); 7] = [
+/// Times are in UTC. `now()` is in the session's time zone, whose clocks change twice a year.
+const IN_MYSQL: [(&str, &str); 5] = [
     ("pg_advisory_lock(hashtext('{key}'))", "GET_LOCK('{key}', {wait_s})"),
     ("pg_try_advisory_lock(hashtext('{key}'))", "GET_LOCK('{key}', {wait_s})"),
     ("pg_advisory_unlock(hashtext('{key}'))", "RELEASE_LOCK('{key}')"),
     ("interval '{ttl_ms} ms'", "INTERVAL {ttl_ms}000 MICROSECOND"),
     ("now()", "utc_timestamp(3)"),
-    ("to_timestamp(", "'1970-01-01' + INTERVAL 1000 * "),
-    (" / 1000.0)", " MICROSECOND"),
 ];
 
 /// A lock that one statement acquires, possibly after `BEGIN`, and one releases.
