@@ -120,3 +120,9 @@ fn select(selector: &str) -> Option<Element> {
 fn by_id(id: &str) -> Option<HtmlElement> {
     document().get_element_by_id(id)?.dyn_into().ok()
 }
+
+/// Formats a time, in milliseconds since 1970, for the user's time zone.
+pub fn local_time(millis: u64, language: Language) -> String {
+    let date = js_sys::Date::new(&(millis as f64).into());
+    date.to_locale_string(language.tag(), &wasm_bindgen::JsValue::UNDEFINED).into()
+}

@@ -1,7 +1,8 @@
 //! Keyboard shortcuts and form controls.
 
 use gloo::events::EventListener;
-use gloo::utils::window;
+use gloo::utils::{document, window};
+use wasm_bindgen::JsCast;
 use web_sys::{Element, Event, HtmlElement, HtmlInputElement, HtmlSelectElement, HtmlTextAreaElement, KeyboardEvent};
 
 use super::{event_target, listen};
@@ -22,6 +23,15 @@ pub fn on_shortcut(handler: impl Fn(&str) -> bool + 'static) -> EventListener {
         // Escape keeps its default action, which closes an open menu.
         if !event.alt_key() && !is_reserved && handler(&name) && name != "Escape" {
             event.prevent_default();
+        }
+    })
+}
+
+/// Leaves the focused field before a reload. A field reports its text only then, and it would otherwise be lost.
+pub fn leave_field_before_unload() -> EventListener {
+    listen(&window(), "beforeunload", |_: &Event| {
+        if let Some(field) = document().active_element().and_then(|it| it.dyn_into::<HtmlInputElement>().ok()) {
+            let _ = field.blur();
         }
     })
 }

@@ -36,12 +36,18 @@ const DOCUMENT_PREFIX: &str = "locklab.document.";
 /// The keys under which the first release kept the user's work.
 const OLD_KEYS: [&str; 2] = ["locklab.work", "locklab.shelf"];
 
-/// Returns the user's documents, after moving those of the first release. What is unreadable is left as it is.
+/// Returns the user's documents, after migrating those of earlier releases. What is unreadable is left as it is.
 pub fn load_documents() -> Documents {
     let Ok(Some(storage)) = window().local_storage() else { return Documents::new() };
     let keys = (0..storage.length().unwrap_or(0)).filter_map(|index| storage.key(index).ok()?);
-    let stored = keys.filter_map(|key| Some((key.strip_prefix(DOCUMENT_PREFIX)?.to_owned(), load(&key)?)));
-    let mut documents = Documents::from_iter(stored);
+    let mut documents = Documents::new();
+    for key in Vec::from_iter(keys) {
+        let (Some(id), Ok(Some(json))) = (key.strip_prefix(DOCUMENT_PREFIX), storage.get_item(&key)) else { continue };
+        let read = Document::read(id, &json).unwrap_or_default();
+        // A former text is stored before the one that replaces it. An unchanged value is not written again.
+        read.iter().take_while(|(id, document)| save_document(id, Some(document))).for_each(drop);
+        documents.extend(read);
+    }
     let [work, shelf] = OLD_KEYS.map(|key| storage.get_item(key).ok().flatten());
     let (work, shelf) = (work.as_deref(), shelf.as_deref());
     let readable = [(work, shelf), (work, None), (None, shelf)];
@@ -77,10 +83,8 @@ pub fn on_document(handler: impl Fn(String, Option<Document>) + 'static) -> Even
 
 /// Returns the number of this tab, which is the same after a reload.
 pub fn tab() -> u32 {
-    let tab = is_available().then(|| SessionStorage::get(TAB_KEY).ok()).flatten().unwrap_or_else(random_number);
-    if is_available() {
-        let _ = SessionStorage::set(TAB_KEY, tab);
-    }
+    let tab = load_in_tab(TAB_KEY).unwrap_or_else(random_number);
+    save_in_tab(TAB_KEY, tab);
     tab
 }
 
@@ -121,33 +125,40 @@ pub fn save_theme(theme: Theme) {
     save(THEME_KEY, name);
 }
 
-/// Returns the names of the solved levels, and the learner's own moves in each level.
+/// Returns the names of the solved levels, and the learner's own moves in each level: this tab's, or else the last.
 pub fn load_game() -> (BTreeSet<String>, BTreeMap<String, String>) {
-    (load(SOLVED_KEY).unwrap_or_default(), load(MOVES_KEY).unwrap_or_default())
+    let mut moves: BTreeMap<_, _> = load(MOVES_KEY).unwrap_or_default();
+    moves.extend(load_in_tab::<BTreeMap<_, _>>(MOVES_KEY).unwrap_or_default());
+    (load(SOLVED_KEY).unwrap_or_default(), moves)
 }
 
 /// Adds solved levels and the moves of a level to those that any tab has saved.
 pub fn save_game(solved: &BTreeSet<String>, moves: Option<(String, String)>) {
-    let (all_solved, mut all_moves) = load_game();
+    let all_solved = load(SOLVED_KEY).unwrap_or_default();
     if !solved.is_subset(&all_solved) {
         save(SOLVED_KEY, solved | &all_solved);
     }
-    if let Some((level, moves)) = moves {
-        all_moves.insert(level, moves);
-        save(MOVES_KEY, all_moves);
+    if let Some(moves) = moves {
+        let with_moves =
+            |all: Option<BTreeMap<_, _>>| BTreeMap::from_iter(all.into_iter().flatten().chain([moves.clone()]));
+        save(MOVES_KEY, with_moves(load(MOVES_KEY)));
+        save_in_tab(MOVES_KEY, with_moves(load_in_tab(MOVES_KEY)));
     }
+}
+
+/// Calls `handler` with all solved levels when another tab solves one.
+pub fn on_solved(handler: impl Fn(BTreeSet<String>) + 'static) -> EventListener {
+    on_change(SOLVED_KEY, handler)
 }
 
 /// Returns what this tab saved before it was reloaded.
 pub fn load_session() -> Option<SavedSession> {
-    if is_available() { SessionStorage::get(SESSION_KEY).ok() } else { None }
+    load_in_tab(SESSION_KEY)
 }
 
 /// Saves the session for this tab only, so that other windows and later visits do not open in presentation mode.
 pub fn save_session(session: &SavedSession) {
-    if is_available() {
-        let _ = SessionStorage::set(SESSION_KEY, session);
-    }
+    save_in_tab(SESSION_KEY, session);
 }
 
 /// Returns the design review that this tab finished last, if this build made it for this request.
@@ -170,13 +181,27 @@ pub fn publish_lesson_position(position: (&str, Stage)) {
 
 /// Calls `handler` when another window publishes its lesson and stage.
 pub fn on_lesson_position(handler: impl Fn(String, Stage) + 'static) -> EventListener {
+    on_change(LESSON_KEY, move |(lesson, stage)| handler(lesson, stage))
+}
+
+fn on_change<T: DeserializeOwned>(key: &'static str, handler: impl Fn(T) + 'static) -> EventListener {
     listen(&window(), "storage", move |event: &StorageEvent| {
-        if event.key().as_deref() == Some(LESSON_KEY)
-            && let Some((lesson, stage)) = load(LESSON_KEY)
+        if event.key().as_deref() == Some(key)
+            && let Some(value) = load(key)
         {
-            handler(lesson, stage);
+            handler(value);
         }
     })
+}
+
+fn load_in_tab<T: DeserializeOwned>(key: &str) -> Option<T> {
+    if is_available() { SessionStorage::get(key).ok() } else { None }
+}
+
+fn save_in_tab(key: &str, value: impl Serialize) {
+    if is_available() {
+        let _ = SessionStorage::set(key, value);
+    }
 }
 
 fn review_key(request: &JobRequest) -> SavedReviewKey {

@@ -25,7 +25,7 @@ pub fn App(properties: &AppProperties) -> Html {
     // A stable callback lets Yew skip components whose other properties are unchanged.
     let dispatch = {
         let dispatcher = state.dispatcher();
-        use_callback((), move |action, ()| dispatcher.dispatch(action))
+        use_callback((), move |action, ()| dispatcher.dispatch((action, js_sys::Date::now() as u64)))
     };
     use_effects(&state, &dispatch);
     let is_starting = matches!(state.runner.waiting(), Some(Action::Start(..)));
@@ -46,6 +46,8 @@ pub fn App(properties: &AppProperties) -> Html {
                 { notice(state.language, error, &dispatch) }
             } else if state.has_unstored_work {
                 <p class="card notice unstored" role="alert">{ messages(state.language).unstored }</p>
+            } else if let Some(note) = &state.note {
+                <p class="card note" role="status">{ note.in_language(state.language).to_owned() }</p>
             }
         </>
     }

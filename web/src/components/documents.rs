@@ -1,6 +1,6 @@
 //! The list of the user's documents.
 
-use locklab_core::i18n::{Language, Text};
+use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::scenario::Scenario;
 use locklab_core::time::Span;
 use locklab_core::{locks, tr};
@@ -8,10 +8,13 @@ use yew::{Callback, Event, Html, Properties, component, html, use_state_eq};
 
 use crate::browser::{dom, files};
 use crate::messages::messages;
-use crate::state::{Action, DocumentAction, Input, Question, State, Task, Work};
+use crate::state::{Action, Document, DocumentAction, Input, Question, State, Task, View};
 
 /// So many answers may tell a document from those of the same name.
 const MAX_DIFFERENCES: usize = 3;
+
+/// A smaller `changed_at` is a count, and no time.
+const FIRST_TIME: u64 = 1_000_000_000_000;
 
 #[derive(PartialEq, Properties)]
 pub struct DocumentListProperties {
@@ -30,15 +33,15 @@ pub fn DocumentList(DocumentListProperties { state, dispatch }: &DocumentListPro
     let heading = heading.in_language(state.language);
     // Naming the documents parses them all, which must not happen at each move of a drag.
     let documents = if *is_open { state.recent_documents() } else { Vec::new() };
-    let scenarios = Vec::from_iter(documents.iter().map(|work| work.file().parse().ok()));
+    let scenarios = Vec::from_iter(documents.iter().map(|(_, it)| Scenario::parse(&it.name, &it.text).ok()));
     let ontoggle = move |_: Event| is_open.set(dom::matches("#documents:popover-open"));
     html! {
         <>
             <button type="button" class="documents-button" popovertarget="documents">{ heading }{ " ▾" }</button>
             <section id="documents" class="card share documents" popover="auto" aria-label={heading.to_owned()} {ontoggle}>
                 <ul>
-                    for (work, scenario) in documents.iter().zip(&scenarios) {
-                        { row(work, scenario.as_ref(), &scenarios, state, dispatch) }
+                    for ((id, document), scenario) in documents.iter().zip(&scenarios) {
+                        { row(id, document, scenario.as_ref(), &scenarios, state, dispatch) }
                     }
                 </ul>
             </section>
@@ -47,17 +50,22 @@ pub fn DocumentList(DocumentListProperties { state, dispatch }: &DocumentListPro
 }
 
 fn row(
-    work: &Work,
+    id: &str,
+    document: &Document,
     scenario: Option<&Scenario>,
     all: &[Option<Scenario>],
     state: &State,
     dispatch: &Callback<Action>,
 ) -> Html {
     let (language, messages) = (state.language, messages(state.language));
-    let is_current = state.work.as_ref().is_some_and(|shown| shown.document == work.document);
-    let (id, file) = (work.document.clone().unwrap_or_default(), work.file());
+    let shown = if state.view == View::Review { state.review.document.clone() } else { state.shown_work().document };
+    let (is_current, id, text) = (shown.as_deref() == Some(id), id.to_owned(), document.text.clone());
     let open = Action::Document(DocumentAction::Open(id.clone()));
-    let file_name = format!("{}.toml", file.name.rsplit('/').next().unwrap_or_default());
+    let (file_name, mime) = match document.is_definition {
+        true => (document.name.clone(), "text/plain"),
+        false => (format!("{}.toml", document.name.rsplit('/').next().unwrap_or_default()), "application/toml"),
+    };
+    let changed_at = (document.changed_at > FIRST_TIME).then(|| dom::local_time(document.changed_at, language));
     let delete = dispatch.filter_reform(move |_| {
         (gloo::utils::window().confirm_with_message(messages.confirm_deletion) == Ok(true))
             .then(|| Action::Document(DocumentAction::Delete(id.clone())))
@@ -67,19 +75,21 @@ fn row(
             <span>
                 if let Some(scenario) = scenario {
                     { name(scenario).in_language(language) }
+                    <small>{ task(scenario).in_language(language) }</small>
                     for question in differences(scenario, all) {
                         <small>{ question.label.in_language(language) }{ " " }{ answer(&question, language) }</small>
                     }
                 } else {
-                    { tr!("A text with errors").in_language(language) }
-                    <small>{ work.text().lines().find(|line| !line.is_empty()).map(str::to_owned) }</small>
+                    { if document.is_definition { messages.own_definition.to_owned() } else { tr!("A text with errors").localize(language) } }
+                    <small>{ text.lines().find(|line| !line.is_empty() && !line.ends_with(':')).map(str::to_owned) }</small>
                 }
+                <small>{ changed_at }</small>
             </span>
             <button type="button" class="open" popovertarget="documents" popovertargetaction="hide"
                 onclick={dispatch.reform(move |_| open.clone())}>
                 { messages.open }
             </button>
-            <button type="button" class="download" onclick={move |_| files::download(&file_name, "application/toml", &file.text())}>
+            <button type="button" class="download" onclick={move |_| files::download(&file_name, mime, &text)}>
                 { messages.save_file }
             </button>
             <button type="button" class="delete" onclick={move |event| _ = delete.emit(event)}>{ messages.delete }</button>
@@ -87,14 +97,13 @@ fn row(
     }
 }
 
-/// Returns a name such as "Sign-up with Redisson". Designs from the form all have one title, so they go by their task.
+fn task(scenario: &Scenario) -> Text {
+    if scenario.clients[0].every == Span::ZERO { Task::of(scenario).label() } else { tr!("Scheduled job") }
+}
+
+/// Returns a name such as "Orders with Redisson".
 fn name(scenario: &Scenario) -> Text {
-    let task = Task::of(scenario);
-    let title = match scenario.clients[0].every {
-        _ if scenario.title != task.design().title => scenario.title.clone(),
-        Span::ZERO => task.label(),
-        _ => tr!("Scheduled job"),
-    };
+    let title = &scenario.title;
     match scenario.lock.spec() {
         Some(lock) if lock.is_no_op() => tr!("{title} without a lock", title),
         _ => tr!("{title} with {lock}", title, lock = locks::display_name(&scenario.lock.kind)),
@@ -103,6 +112,7 @@ fn name(scenario: &Scenario) -> Text {
 
 /// Returns the questions that another design of the same name answers differently.
 fn differences(scenario: &Scenario, others: &[Option<Scenario>]) -> Vec<Question> {
+    let name = |scenario| (name(scenario), task(scenario));
     let own_name = name(scenario);
     let answers =
         Vec::from_iter(others.iter().flatten().filter(|other| name(other) == own_name).flat_map(Question::all));

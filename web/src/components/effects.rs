@@ -22,6 +22,7 @@ const IMPORT_TIMEOUT_MILLIS: u32 = 8_000;
 /// A newer change replaces a run that has taken this long, although a new worker must then be loaded.
 const OVERDUE_MILLIS: u32 = 1_500;
 const URL_DEBOUNCE_MILLIS: u32 = 250;
+const NOTE_MILLIS: u32 = 8_000;
 
 /// Synchronizes the browser with the state and subscribes to global events.
 #[hook]
@@ -35,6 +36,11 @@ pub fn use_effects(state: &State, dispatch: &Callback<Action>) {
     let moves = state.game.level().and_then(|level| state.game.own_moves.get_key_value(level.name));
     let moves = moves.map(|(level, moves)| (level.clone(), moves.clone()));
     use_effect_with((state.game.solved.clone(), moves), |(solved, moves)| storage::save_game(solved, moves.clone()));
+    use_subscription((), dispatch, |(), dispatch| storage::on_solved(move |all| dispatch.emit(Action::Solved(all))));
+    use_subscription(state.note.clone(), dispatch, |note, dispatch| {
+        note.is_some().then(|| Timeout::new(NOTE_MILLIS, move || dispatch.emit(Action::DismissNote)))
+    });
+    use_subscription((), dispatch, |(), _| input::leave_field_before_unload());
     use_effect_with(state.session(), storage::save_session);
     use_stored_documents(state, dispatch);
     use_scrolling(state);

@@ -38,8 +38,8 @@ pub use player::{
     is_same_attack, still_options,
 };
 pub use review::{
-    Answer, CallKey, DesignAction, DesignState, FormEdit, IfTaken, Input, KeyScope, Program, Question, RedisSetup,
-    ReviewAction, ReviewState, SavedReviewKey, Spent, StepEdit, Store, Task, Update, parse_duration,
+    Answer, Answers, CallKey, DesignAction, DesignState, FormEdit, IfTaken, Input, KeyScope, Program, Question,
+    RedisSetup, ReviewAction, ReviewState, SavedReviewKey, Spent, StepEdit, Store, Task, Update, parse_duration,
 };
 pub use shared::{
     Choice, Chosen, Document, DocumentAction, Documents, JobStatus, LOADED_RUN_ROUTE, LoadedRun, NotLoaded, Panel,
@@ -50,10 +50,11 @@ pub use timeline::{
     RunComparison, SearchAction, SearchState, UndoHistory, fault_label, machine_name, main_work,
 };
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use locklab_core::api::{Error, RunSpec, ScenarioSource};
-use locklab_core::i18n::Language;
+use locklab_core::i18n::{Language, Text};
 use locklab_core::time::Time;
 use locklab_core::view::AxisMode;
 use locklab_core::view::svg::{Detail, Theme};
@@ -128,6 +129,10 @@ pub struct State {
     pub tab: u32,
     /// Counts the documents that it makes, from a random number for each load of the page.
     pub created: u32,
+    /// The time of the last action, in milliseconds since 1970.
+    pub now: u64,
+    /// The form's answers that can be taken back.
+    pub answers: Rc<Answers>,
     /// The runs that are being simulated.
     pub runner: Runner,
     /// The most recent design review.
@@ -155,6 +160,8 @@ pub struct State {
     pub visits: u32,
     /// The error or warning to display.
     pub error: Option<Error>,
+    /// Says that a new document was made which the user may not expect.
+    pub note: Option<Text>,
 }
 
 /// Scenario text that the user is editing.
@@ -258,6 +265,10 @@ pub enum Action {
     PinStep,
     /// Dismisses the error notice.
     DismissError,
+    /// Dismisses the note.
+    DismissNote,
+    /// Tells which levels of the game are solved, after another tab has solved one.
+    Solved(BTreeSet<String>),
 }
 
 impl State {
@@ -295,6 +306,8 @@ impl State {
             has_unstored_work: false,
             tab: 1,
             created: 0,
+            now: 0,
+            answers: Rc::default(),
             runner: Runner::default(),
             design: None,
             game: Game::default(),
@@ -308,11 +321,15 @@ impl State {
             draft: None,
             visits: 0,
             error: None,
+            note: None,
         }
     }
 
     fn reduce_now(&self, action: Action) -> State {
-        let state = State { visits: self.visits + u32::from(action.opens_page()), ..self.clone() };
+        let mut state = State { visits: self.visits + u32::from(action.opens_page()), ..self.clone() };
+        if matches!(action, Action::ShowPanel(_)) {
+            state.undo_history.stop_merging();
+        }
         let state = match action {
             Action::SetLanguage(language) => State { language, ..state },
             Action::SetTheme(theme) => State { theme, ..state },
@@ -364,13 +381,20 @@ impl State {
             Action::Import(action) => state.apply_import_action(action),
             Action::PinStep => state.pin_current_step(),
             Action::DismissError => State { error: None, ..state },
+            Action::DismissNote => State { note: None, ..state },
+            Action::Solved(levels) => {
+                State { game: Game { solved: &levels | &state.game.solved, ..state.game }, ..state }
+            }
         };
         State { shows_fix: state.shows_fix && state.compared.len() == 1, ..state }.ensure_slides(0)
     }
 
     fn start(mut self, route: Option<String>, work: Option<Work>, session: Option<SavedSession>) -> State {
         let work = work.map(|work| self.current_form_of(work));
-        self.work = work.clone().or_else(|| self.recent_documents().into_iter().next());
+        self.work = work.clone().or_else(|| self.last_scenario());
+        if let Some((id, _)) = self.recent_documents().into_iter().find(|(_, document)| document.is_definition) {
+            self = self.clone().open_definition(id);
+        }
         self = match (route, work) {
             (Some(route), Some(work)) => self.return_to(&route, work),
             (Some(route), None) => self.navigate(&route),
@@ -506,9 +530,10 @@ impl State {
 }
 
 impl Reducible for State {
-    type Action = Action;
+    /// An action with its time.
+    type Action = (Action, u64);
 
-    fn reduce(self: Rc<Self>, action: Action) -> Rc<Self> {
-        Rc::new(self.apply(action))
+    fn reduce(self: Rc<Self>, (action, now): (Action, u64)) -> Rc<Self> {
+        Rc::new(State { now, ..Rc::unwrap_or_clone(self) }.apply(action))
     }
 }

@@ -7,8 +7,7 @@ use locklab_core::i18n::Language;
 use locklab_core::scenario::{EditKind, Starter, step_names};
 use locklab_core::time::Span;
 use locklab_web::{
-    Action, Answer, Chosen, DesignAction, FormEdit, IfTaken, ImportAction, Input, Program, Question, State, StepEdit,
-    Task,
+    Action, Answer, DesignAction, FormEdit, IfTaken, ImportAction, Input, Program, Question, State, StepEdit, Task,
 };
 
 use crate::render;
@@ -43,7 +42,7 @@ pub fn seconds(count: u64) -> Option<Span> {
 /// Gives the control with the name `key` a value, as a browser does.
 fn enter(state: &State, key: &str, value: &str) -> State {
     if key == "lock.kind" {
-        return state.apply(Action::Choose(Chosen::Lock(value.into())));
+        return edit(state, FormEdit::Answer(Answer::Lock(value.into())));
     }
     let answer = question(state, key).expect(key).parse(value).unwrap();
     assert_eq!(answer.value(), value, "{key} does not offer it");

@@ -73,7 +73,8 @@ fn scenario_files_are_validated_and_run() {
     let text = locklab_core::scenario::library::find("expiry/gc-pause").expect("built-in scenario").text;
     let state = before.apply(Action::Import(ImportAction::File { name: "mine.toml".into(), text: text.into() }));
     assert_eq!((state.error.clone(), state.loaded.source.name()), (None, "mine"));
-    let invalid = before.apply(Action::Import(ImportAction::File { name: "mine.toml".into(), text: "x = 1".into() }));
+    let invalid =
+        before.apply(Action::Import(ImportAction::File { name: "mine.toml".into(), text: "[[client]]\nx = 1".into() }));
     assert!(matches!(invalid.invalid_draft().unwrap().error, Some(Error::File(_))));
 }
 

@@ -8,8 +8,8 @@ use locklab_core::api::RunSpec;
 use locklab_core::i18n::Language;
 use locklab_core::replay::{ReplayCode, ScenarioRef};
 use locklab_web::{
-    Action, Check, Document, DocumentAction, Documents, ImportAction, LoadedRun, Panel, RunSource, SavedSession, Stage,
-    State, View,
+    Action, Check, Choice, Document, DocumentAction, Documents, ImportAction, LoadedRun, Panel, RunSource,
+    SavedSession, Stage, State, View, Work,
 };
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -65,10 +65,29 @@ impl Release {
                 has_changed |= *steps != expected["steps"];
                 steps.clone_from(&expected["steps"]);
             }
+            if let (true, Some(text), Some(former)) =
+                (opened != *expected && matches!(&**field, "document" | "design"), opened.as_str(), expected.as_str())
+            {
+                assert_is_migrated(state, text, former);
+                continue;
+            }
             assert_eq!(opened, *expected, "{field} of {name}");
         }
         assert_eq!(has_changed, is_corrected, "{name} is listed as changed, but has the same steps");
     }
+}
+
+/// Checks a text that has taken in the choices that were stored beside its `former` one. That is a document too, unless
+/// the two differ only in the lock, the check and the lease.
+fn assert_is_migrated(state: &State, text: &str, former: &str) {
+    let is_chosen = |line: &&str| {
+        ["kind", "ttl", "guard", "[resource]", "work", "steps", "on_write", "write_"]
+            .iter()
+            .any(|key| line.starts_with(key))
+    };
+    let rest = |text: &str| String::from_iter(text.lines().filter(|line| !is_chosen(line)));
+    let is_kept = state.documents.values().any(|document| document.text == former);
+    assert!(is_kept || rest(text) == rest(former), "{former}\nhas become\n{text}");
 }
 
 /// Returns one field of what the page shows. None is a wording or a verdict of Locklab's.
@@ -107,7 +126,9 @@ fn load<T: DeserializeOwned>(area: &Value, key: &str) -> T {
 /// Returns the page before its first action, with the documents that `browser::storage` reads from `local`.
 fn with_documents(local: &Value) -> State {
     let keys = local.as_object().unwrap().keys();
-    let stored = keys.filter_map(|key| Some((key.strip_prefix("locklab.document.")?.to_owned(), load(local, key))));
+    let read =
+        |key: &String| Some(Document::read(key.strip_prefix("locklab.document.")?, local[key].as_str()?).unwrap());
+    let stored = keys.filter_map(read).flatten();
     let migrated = Document::migrate(local["locklab.work"].as_str(), local["locklab.shelf"].as_str()).unwrap();
     State { documents: Documents::from_iter(stored.chain(migrated)).into(), ..State::new(Language::English) }
 }
@@ -156,13 +177,25 @@ fn the_browsers_storage_opens() {
 }
 
 #[test]
-fn a_stored_document_opens_with_its_choices() {
+fn a_stored_document_opens_with_its_lock_check_and_lease() {
     for release in RELEASES {
         let storage = release.storage();
         let state = with_documents(&storage["local"]);
         for document in samples(&storage, "documents") {
             let id = document["id"].as_str().unwrap().to_owned();
-            release.assert_opens(&state.apply(Action::Document(DocumentAction::Open(id))), document);
+            let opened = state.apply(Action::Document(DocumentAction::Open(id.clone())));
+            assert_eq!(opened.shown_work().choice, Choice::default());
+            // The buttons are not kept. Pressed again, they give the same run.
+            let stored: Value = load(&storage["local"], &format!("locklab.document.{id}"));
+            let Choice { faults, keeps_faults, seeks_harm, .. } =
+                serde_json::from_value(stored["choice"].clone()).unwrap();
+            let work = Work {
+                choice: Choice { faults, keeps_faults, seeks_harm, ..Choice::default() },
+                ..opened.shown_work()
+            };
+            release.assert_opens(&opened.apply(Action::Return("timeline".into(), work)), document);
+            let again = serde_json::to_string(&state.documents[&id]).unwrap();
+            assert_eq!(Document::read(&id, &again).unwrap(), [(id.clone(), state.documents[&id].clone())]);
         }
     }
 }

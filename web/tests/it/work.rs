@@ -4,8 +4,8 @@ use locklab_core::i18n::Language;
 use locklab_core::scenario::FailoverMode;
 use locklab_core::time::{Span, Time};
 use locklab_web::{
-    Action, Answer, Check, Chosen, DesignAction, DragHandle, Edit, FormEdit, ImportAction, Item, NewFault, RedisSetup,
-    Runner, RunnerAction, State, Task, Work,
+    Action, Answer, Check, Chosen, DesignAction, DragHandle, Edit, FormEdit, ImportAction, Item, NewFault, Panel,
+    RedisSetup, ReviewAction, Runner, RunnerAction, State, Task, View,
 };
 
 use crate::form::{seconds, start};
@@ -83,8 +83,12 @@ fn choose_lock(name: &str) -> Action {
     Action::Choose(Chosen::Lock(name.into()))
 }
 
+fn answer_lock(name: &str) -> Action {
+    answer(Answer::Lock(name.into()))
+}
+
 fn redisson_on_sentinel() -> State {
-    open("design").apply(choose_lock("redisson")).apply(answer(SENTINEL))
+    open("design").apply(answer_lock("redisson")).apply(answer(SENTINEL))
 }
 
 fn task(name: &str) -> Action {
@@ -92,14 +96,14 @@ fn task(name: &str) -> Action {
 }
 
 fn texts(state: &State) -> Vec<String> {
-    state.recent_documents().iter().map(Work::text).collect()
+    state.recent_documents().iter().map(|(_, document)| document.text.clone()).collect()
 }
 
 #[test]
 fn looking_and_choosing_make_no_document() {
     let mut state = what_if(&with_run("expiry/gc-pause", "redlock"), NewFault::Crash);
     for (task, lock) in Task::all().zip(["redisson", "etcd", "none"].into_iter().cycle()) {
-        state = start(&go(state, "design"), task).apply(choose_lock(lock));
+        state = go(start(&go(state, "design"), task), "timeline").apply(choose_lock(lock));
     }
     assert_eq!((texts(&state), state.error), (vec![], None));
 }
@@ -119,10 +123,18 @@ fn a_change_to_a_link_leaves_the_users_document_alone() {
 fn a_drag_changes_one_value_of_the_text() {
     let example = open("timeline").editor_text().replace('\n', "\r\n");
     let file = Action::Import(ImportAction::File { name: "ours.toml".into(), text: example.clone() });
-    for lock in ["token-lua", "redlock"] {
-        let dragged = open("timeline").apply(file.clone()).apply(choose_lock(lock)).apply(drag(LEASE, 7));
-        assert_eq!(texts(&dragged), [example.replace("\"10s\"", "\"7s\"")], "{lock}");
-    }
+    let dragged = open("timeline").apply(file).apply(drag(LEASE, 7));
+    assert_eq!((texts(&dragged), dragged.note), (vec![example.replace("\"10s\"", "\"7s\"")], None));
+}
+
+#[test]
+fn a_drag_under_a_choice_makes_a_new_document_and_says_so() {
+    let own = open("timeline").apply(drag(LEASE, 7));
+    let chosen = own.apply(choose_lock("redlock"));
+    assert_eq!(chosen.documents, own.documents);
+    let dragged = chosen.apply(drag(LEASE, 5)).apply(drag(LEASE, 4));
+    assert_eq!(texts(&dragged), [dragged.editor_text(), own.editor_text()]);
+    assert!(dragged.editor_text().contains("redlock") && render(dragged).contains("saved as a new scenario"));
 }
 
 #[test]
@@ -137,9 +149,9 @@ fn a_button_does_not_change_the_design() {
 #[test]
 fn another_lock_can_be_taken_back_after_other_answers() {
     let own = redisson_on_sentinel().apply(answer(Answer::HasLease(true)));
-    let moved = own.apply(choose_lock("redlock")).apply(answer(Answer::Ttl(seconds(12))));
+    let moved = own.apply(answer_lock("redlock")).apply(answer(Answer::Ttl(seconds(12))));
     assert!(!moved.design_file().text().contains("sentinel"));
-    let back = moved.apply(choose_lock("redisson"));
+    let back = moved.apply(answer_lock("redisson"));
     assert_eq!(back.design_file(), own.apply(answer(Answer::Lease(seconds(12)))).design_file());
     assert_eq!(back.documents.len(), 1);
 }
@@ -171,5 +183,107 @@ fn a_lock_with_its_check_or_its_fix_has_the_name_of_that_version() {
 fn a_fixed_lease_becomes_the_ttl_of_another_lock_but_not_the_watchdogs_timeout() {
     let own = redisson_on_sentinel().apply(answer(Answer::HasLease(true))).apply(answer(Answer::Lease(seconds(40))));
     let ttl = |action| own.apply(action).design_file().parse().unwrap().lock.ttl.to_string();
-    assert_eq!([choose_lock("token-lua"), answer(Answer::HasLease(false))].map(ttl), ["40s", "30s"]);
+    assert_eq!([answer_lock("token-lua"), answer(Answer::HasLease(false))].map(ttl), ["40s", "30s"]);
+}
+
+fn restarted(state: &State, route: &str) -> State {
+    let state = State { documents: state.documents.clone(), ..State::new(Language::English) };
+    state.apply(Action::Start(Some(route.into()), None, None))
+}
+
+fn reloaded(state: &State) -> State {
+    let fresh = State { documents: state.documents.clone(), ..State::new(Language::English) };
+    fresh.apply(Action::Start(state.route(), state.work.clone(), None))
+}
+
+#[test]
+fn the_answer_for_the_lock_is_stored() {
+    let answered = open("design").apply(answer_lock("etcd"));
+    assert_eq!(&*restarted(&answered, "design").design_file().parse().unwrap().lock.kind, "etcd");
+}
+
+#[test]
+fn the_nodes_of_redlock_go_with_it() {
+    let redlock = open("design").apply(answer_lock("redlock")).apply(answer(Answer::Nodes(3)));
+    assert!(render(redlock.apply(answer_lock("redisson"))).contains("How does Redis run?"));
+}
+
+#[test]
+fn a_schedule_can_be_taken_back_after_another_answer() {
+    for name in ["run-alone", "pending-item"] {
+        let (first, work) = (open("design").apply(task(name)), answer(Answer::Work(seconds(3))));
+        let scheduled = first.apply(answer(Answer::Every(seconds(86_400)))).apply(work.clone());
+        assert_eq!(scheduled.apply(answer(Answer::Every(None))).design_file(), first.apply(work).design_file());
+    }
+}
+
+#[test]
+fn another_lock_leaves_a_definition_in_its_document() {
+    let text = include_str!("../../../core/tests/stored/scenarios/our-lock.toml");
+    let own = go(open("timeline").apply(Action::EditText(text.into())), "design");
+    let moved = own.apply(answer_lock("etcd"));
+    assert!(texts(&moved)[1..] == [text] && moved.note.is_some());
+    assert_eq!(moved.apply(answer_lock(&moved.design_own_lock().unwrap())).design_file().text(), text);
+}
+
+#[test]
+fn a_lock_definition_is_a_document() {
+    let text = "acquire:\n  SETNX {key} {token} -> 1: next, 0: retry\nrelease:\n  DEL {key}\n";
+    let pasted = open("review").apply(Action::Review(ReviewAction::EditDefinition(text.into())));
+    let left = pasted.apply(Action::Review(ReviewAction::SelectLock("token-lua".into())));
+    assert_eq!(texts(&left), [text]);
+    let again = go(restarted(&left, "design"), "review");
+    assert_eq!((again.review.definition(), &again.work), (text, &None));
+    let edited = again.apply(Action::Review(ReviewAction::EditDefinition(format!("{text}# more\n"))));
+    assert_eq!(edited.documents.len(), 1);
+}
+
+#[test]
+fn undo_takes_back_one_burst_of_typing() {
+    let typed = |state: &State, now, line: &str| {
+        State { now, ..state.clone() }.apply(Action::EditText(format!("{}{line}", state.editor_text())))
+    };
+    let first = typed(&typed(&open("timeline"), 1_000, "#"), 1_200, " one\n");
+    let second = typed(&first.apply(Action::ShowPanel(Panel::Explanation)), 1_400, "# two\n");
+    let undone = typed(&second, 5_000, "x").apply(Action::Undo);
+    assert_eq!((texts(&undone), texts(&undone.apply(Action::Undo))), (texts(&second), texts(&first)));
+}
+
+#[test]
+fn a_text_with_errors_has_its_own_last_run_or_none() {
+    let valid = open("timeline").apply(drag(LEASE, 7));
+    let invalid = valid.apply(Action::EditText(format!("{}x = ", valid.editor_text())));
+    let digest = |state: &State| state.loaded.run().ok().map(|run| run.history.steps_digest());
+    assert_eq!([&invalid, &reloaded(&invalid)].map(digest), [digest(&valid), digest(&valid)]);
+    let later = restarted(&invalid, "timeline");
+    assert_eq!((digest(&later), later.editor_text()), (None, invalid.editor_text()));
+    assert!(render(later).contains("There is no run until"));
+}
+
+#[test]
+fn a_link_keeps_choices_as_choices() {
+    let sender =
+        what_if(&open("timeline"), NewFault::SlowWork).apply(Action::Choose(Chosen::Lease(Span::from_secs(8))));
+    let receiver = open(&sender.route().unwrap());
+    assert_eq!((&receiver.error, receiver.shown_work()), (&None, sender.shown_work()));
+    assert_eq!(what_if(&receiver, NewFault::Crash).loaded, what_if(&sender, NewFault::Crash).loaded);
+}
+
+#[test]
+fn a_file_that_is_no_scenario_leaves_the_work_on_the_screen() {
+    let own = open("timeline").apply(drag(LEASE, 7));
+    for text in ["", "[package]\nname = \"client\"\n"] {
+        let dropped = own.apply(Action::Import(ImportAction::File { name: "Cargo.toml".into(), text: text.into() }));
+        assert!(dropped.error.is_some() && dropped.editor_text() == own.editor_text());
+    }
+}
+
+#[test]
+fn a_look_at_a_test_leaves_the_design_under_review() {
+    let own = open("design").apply(answer(Answer::Ttl(seconds(20))));
+    let look = go(own.clone(), &with_run("expiry/gc-pause", "etcd").route().unwrap());
+    assert_eq!((look.view, &*look.loaded.lock), (View::Run, "etcd"));
+    for look in [reloaded(&look), what_if(&look, NewFault::Crash), look] {
+        assert_eq!(go(look, "design").design_file(), own.design_file());
+    }
 }

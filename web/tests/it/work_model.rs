@@ -1,14 +1,15 @@
 //! Plays random gestures in two tabs that share a storage, and checks that no work is lost.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
+use locklab_core::api::ScenarioSource;
 use locklab_core::compare::Protection;
 use locklab_core::history::Guard;
 use locklab_core::i18n::Language;
 use locklab_core::time::{Span, Time};
 use locklab_web::{
-    Action, Answer, Check, Chosen, DesignAction, DocumentAction, Documents, DragHandle, Edit, FormEdit, Item, NewFault,
-    State, Task, View, Work,
+    Action, Answer, Check, Chosen, DesignAction, DocumentAction, Documents, DragHandle, Edit, FormEdit, ImportAction,
+    Input, Item, NewFault, Question, State, Task, View, Work,
 };
 use proptest::prelude::Rng;
 use proptest::test_runner::{RngAlgorithm, TestRng};
@@ -26,10 +27,33 @@ fn load(tab: u32, seed: u32, documents: &Documents, (route, work): (String, Opti
     state.apply(Action::Start(Some(route), work, None))
 }
 
+fn answer(answer: Answer) -> Action {
+    Action::Design(DesignAction::Edit(FormEdit::Answer(answer)))
+}
+
+fn questions(state: &State) -> Vec<Question> {
+    state.design_file().parse().map_or(Vec::new(), |scenario| Question::all(&scenario))
+}
+
+/// Returns the answer that `state` shows for the question of another.
+fn opposite(state: &State, other: &Answer) -> Option<Answer> {
+    let lock = Answer::Lock(state.design_file().parse().ok()?.lock.kind.to_string());
+    questions(state).into_iter().map(|question| question.answer).chain([lock]).find(|it| it.contradicts(other))
+}
+
 fn gesture(state: &State, link: String, pick: &mut impl FnMut(usize) -> usize) -> Action {
     let span = Span::from_secs(4 + pick(20) as u64);
     let lock = ["token-lua", "fenced", "redlock", "redisson", "etcd"][pick(5)];
-    match (pick(11), state.view) {
+    match (pick(14), state.view) {
+        (0, View::Design) => answer(Answer::Lock(lock.into())),
+        // The link of a test in "All results".
+        (11, View::Design) => Action::Navigate(crate::with_run("expiry/gc-pause", lock).route().unwrap()),
+        (11, _) => Action::Undo,
+        (12, _) => {
+            let texts = ["", "[package]", "[[client]]", &Task::all().nth(pick(9)).unwrap().design().to_toml()];
+            Action::Import(ImportAction::File { name: "dropped.toml".into(), text: texts[pick(4)].into() })
+        }
+        (13, View::Run) => Action::Navigate("design".into()),
         (0, _) => Action::Choose(Chosen::Lock(lock.into())),
         (1, _) => {
             Action::Navigate([link, "design".into(), "timeline".into(), "compare/pause/13/v4".into()][pick(4)].clone())
@@ -41,7 +65,12 @@ fn gesture(state: &State, link: String, pick: &mut impl FnMut(usize) -> usize) -
             .map_or(Action::Undo, |id| Action::Document(DocumentAction::Open(id.clone()))),
         (3 | 4, View::Design) => Action::Design(DesignAction::StartTask(Task::all().nth(pick(9)).unwrap())),
         (_, View::Design) => {
-            Action::Design(DesignAction::Edit(FormEdit::Answer([Answer::Ttl, Answer::Work][pick(2)](Some(span)))))
+            let questions = questions(state);
+            match questions.get(pick(questions.len() + 1)).map(|question| &question.input) {
+                Some(Input::Choice(choices)) => answer(choices[pick(choices.len())].0.clone()),
+                Some(Input::Duration(variant)) => answer(variant([Some(span), None][pick(2)])),
+                _ => answer(Answer::Lock(lock.into())),
+            }
         }
         (3, _) => Action::Choose(Chosen::Fault([NewFault::SlowWork, NewFault::Crash, NewFault::Failover][pick(3)])),
         (4, _) => {
@@ -64,10 +93,13 @@ fn play(seed: u8) {
         entries: vec![first.clone()],
         edited: vec![],
     });
-    for step in 1..=30 {
+    // The design that was last shown for each document by the tab that edited it.
+    let mut designs = BTreeMap::<String, ScenarioSource>::new();
+    for step in 1..=40 {
         let (index, kind) = (pick(2), pick(8));
         let link = tabs[1 - index].entries.last().unwrap().0.clone();
         let tab = &mut tabs[index];
+        tab.state.now = u64::from(step) * 600;
         let before = tab.state.clone();
         let mut is_edit = false;
         if kind == 0 {
@@ -88,7 +120,23 @@ fn play(seed: u8) {
                 Action::Edit(_) | Action::EditText(_) | Action::Undo | Action::Design(DesignAction::Edit(_))
             );
             let is_link = matches!(action, Action::Navigate(_));
-            tab.state = before.apply(action);
+            tab.state = before.apply(action.clone());
+            if let Action::Design(DesignAction::Edit(FormEdit::Answer(given))) = &action
+                && let Some(opposite) = opposite(&before, given)
+            {
+                let back = tab.state.apply(answer(opposite));
+                assert_eq!(
+                    back.design_file().text(),
+                    before.design_file().text(),
+                    "seed {seed}, step {step}: {given:?}"
+                );
+            }
+            if before.view == View::Design
+                && matches!(&action, Action::Navigate(link) if link.starts_with("L1") && !link.contains('&'))
+            {
+                let back = tab.state.apply(Action::Navigate("design".into()));
+                assert_eq!(back.design_file().text(), before.design_file().text(), "seed {seed}, step {step}: a look");
+            }
             if is_link || tab.state.visits > before.visits {
                 tab.entries.push(first.clone());
             }
@@ -101,9 +149,15 @@ fn play(seed: u8) {
             tabs[index].edited.retain(|it| *it != replaced);
             tabs[1 - index].edited.retain(|it| *it != replaced || is_shown_there);
             tabs[index].edited.push((work.document.clone(), work.text()));
+            if work.choice == Default::default() {
+                designs.insert(work.document.clone().unwrap(), tabs[index].state.design_file());
+            } else {
+                // Undo has also brought back a choice, which is no part of the document.
+                designs.remove(work.document.as_ref().unwrap());
+            }
         } else {
-            let texts = |documents: &Documents| BTreeSet::from_iter(documents.values().map(|it| it.text.clone()));
-            assert!(texts(&storage).is_subset(&texts(&tab.state.documents)), "seed {seed}, step {step}");
+            let is_kept = |(id, document)| tab.state.documents.get(id) == Some(document);
+            assert!(storage.iter().all(is_kept), "seed {seed}, step {step}: looking has written");
         }
         for writer in [index, 1 - index] {
             for (id, document) in Documents::clone(&tabs[writer].state.documents) {
@@ -126,6 +180,11 @@ fn play(seed: u8) {
                 *id = stored;
                 id.is_some()
             });
+        }
+        let restarted = load(9, 0, &storage, ("design".into(), None));
+        for (id, design) in &designs {
+            let opened = restarted.apply(Action::Document(DocumentAction::Open(id.clone())));
+            assert_eq!(opened.design_file().text(), design.text(), "seed {seed}, step {step}: {id}");
         }
         let state = &tabs[index].state;
         if state.view == View::Run && state.invalid_draft().is_none() {

@@ -115,8 +115,30 @@ fn a_design_survives_experiments_other_locks_and_another_task() -> anyhow::Resul
         page.save_screenshot("documents").await?;
         page.click(".documents .open").await?;
         page.element("[data-task=spend][aria-pressed=true]").await?;
-        page.choose("lock", "token-lua").await?;
-        page.element("[name='servers.redis'][data-value=sentinel]").await?;
+        page.element("[name=lock][data-value=redlock]").await?;
+        page.ensure_clean_console().await
+    })
+}
+
+#[test]
+fn a_value_that_is_still_being_typed_is_linked_reloaded_and_presented() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        let type_ttl = async |seconds: u32| {
+            anyhow::Ok(page.element("[name=ttl]").await?.send_keys(format!("\u{e009}a\u{e000}{seconds}")).await?)
+        };
+        open_starter(page).await?;
+        verdict(page).await?;
+        page.execute("navigator.clipboard.writeText = async (text) => window.copied = text", vec![]).await?;
+        type_ttl(41).await?;
+        page.click(".copy").await?;
+        assert!(page.execute("return copied", vec![]).await?.convert::<String>()?.contains("41s"));
+        type_ttl(42).await?;
+        page.refresh().await?;
+        page.element("[name=ttl][data-value='42s']").await?;
+        verdict(page).await?;
+        type_ttl(43).await?;
+        page.click("#present-review").await?;
+        page.element(".review-slides").await?;
         page.ensure_clean_console().await
     })
 }

@@ -11,13 +11,13 @@ use super::steps::programs;
 use crate::browser::dom;
 use crate::components::run::lock_select;
 use crate::messages::messages;
-use crate::state::{Action, Chosen, DesignAction, FormEdit, Question, Task, fault_label};
+use crate::state::{Action, Answer, DesignAction, FormEdit, Question, Task, fault_label};
 
 #[derive(PartialEq, Properties)]
 pub struct FormProperties {
     pub language: Language,
     pub file: ScenarioSource,
-    /// The lock of the user's text, to which they can return.
+    /// The lock before the user's answers, to which they can return.
     pub own_lock: Option<String>,
     /// What the recommendation assumes to be possible.
     pub assumptions: Vec<(String, Text)>,
@@ -47,7 +47,7 @@ pub fn Form(FormProperties { language, file, own_lock, assumptions, dispatch, ..
         Err(error) => Action::Design(DesignAction::Refuse(error)),
     });
     let (chosen, about_data) = (Task::of(&scenario), Question::about_data(&scenario, &lock));
-    let choose_lock = dispatch.reform(|name| Action::Choose(Chosen::Lock(name)));
+    let choose_lock = edit.reform(|name| Ok(FormEdit::Answer(Answer::Lock(name))));
     html! {
         <section class="card design-form">
             <h2>{ messages.which_task }</h2>

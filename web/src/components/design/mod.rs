@@ -42,6 +42,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     };
     let activity = interim.map_or(messages.reviewing_design, |interim| interim.activity.in_language(language));
     let diagnosis = diagnosis.map(|page| article("diagnosis", &page.article, language)).unwrap_or_default();
+    let can_present = matches!(status, JobStatus::Running(_) | JobStatus::Done(_));
     let (action, body) = match status {
         JobStatus::Idle => (Some(button("primary start", messages.start_review, DesignAction::Toggle)), diagnosis),
         JobStatus::Running(progress) => (
@@ -49,7 +50,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
             Html::from_iter([progress_bar(&progress, activity), provisional(answer, language), diagnosis]),
         ),
         JobStatus::Failed(error) => (None, html! { <div role="alert">{ error_message(&error, language) }</div> }),
-        JobStatus::Done(page) => (Some(present_button(language, dispatch)), report(&page, language, dispatch)),
+        JobStatus::Done(page) => (None, report(&page, language, dispatch)),
     };
     html! {
         <main key="design" class="design">
@@ -59,15 +60,17 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                 { open_file(language, None, dispatch) }
                 { undo_buttons(state, dispatch) }
             </div>
-            <Form {language} file={state.design_file()} own_lock={state.shown_work().own_lock()} {assumptions}
+            <Form {language} file={state.design_file()} own_lock={state.design_own_lock()} {assumptions}
                 error={state.error.clone()} dispatch={dispatch.clone()} />
             <button type="button" class="primary to-result" onclick={|_| browser::dom::scroll_to(".design-result")}>
                 { with_code(&summary) }{ " ↓" }
             </button>
             <section class="card design-result">
                 <p class="buttons">
-                    { action }
+                    // A click that ends the typing in a field restarts the review, and must still find its button.
                     <CopyLink {language} route={state.design_link()} />
+                    <>{ can_present.then(|| present_button(language, dispatch)) }</>
+                    <>{ action }</>
                 </p>
                 if let Some(note) = Adaptation::note(&state.design_adaptations()) {
                     <p class="small adapted">{ note.in_language(language).to_owned() }</p>

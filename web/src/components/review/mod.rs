@@ -7,6 +7,7 @@ use locklab_core::catalog::MAIN_LOCKS;
 use locklab_core::lock_review::ReviewedLock;
 use yew::{Callback, Html, InputEvent, html};
 
+use super::documents::DocumentList;
 use super::notice::error_message;
 use super::run::{lock_select, open_file};
 use crate::browser::input::value;
@@ -33,7 +34,10 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     };
     html! {
         <main key="review" class="review">
-            { super::design::review_choice(state.view, language) }
+            <div class="design-tools">
+                { super::design::review_choice(state.view, language) }
+                <DocumentList state={state.clone()} {dispatch} />
+            </div>
             { form(state, dispatch) }
             <div class="review-result">
                 if state.review.is_stale() {

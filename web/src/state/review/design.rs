@@ -4,12 +4,14 @@ use std::rc::Rc;
 
 use locklab_core::api::{Error, RunSpec, ScenarioSource};
 use locklab_core::design_review::DesignRequest;
-use locklab_core::scenario::Adaptation;
+use locklab_core::scenario::{Adaptation, Scenario};
+use locklab_core::tr;
 
-use crate::state::shared::run::Resolved;
 use crate::state::shared::view::{MAX_LINKED_BYTES, escape, spec_of, unescape};
 use crate::state::shared::work::UNNAMED;
-use crate::state::{Deck, FormEdit, JobStatus, NotLoaded, Picture, RunSource, SlideKind, State, Task, View, Work};
+use crate::state::{
+    Answer, Answers, Deck, FormEdit, JobStatus, NotLoaded, Picture, RunSource, SlideKind, State, Task, View, Work,
+};
 use crate::worker::{DesignPage, InterimPage, JobProgress, JobRequest, WorkerMessage};
 
 /// A design review and the text that it belongs to.
@@ -74,10 +76,17 @@ impl State {
         Some((page, index))
     }
 
-    /// Returns what had to change in the scenario for the chosen lock.
+    /// Returns what had to change in the scenario for the lock that was just answered.
     pub fn design_adaptations(&self) -> Vec<Adaptation> {
-        let resolved = self.design_work().design().and_then(|spec| Resolved::new(&spec));
-        resolved.map(|resolved| resolved.adaptations).unwrap_or_default()
+        self.answers.of(&self.design_file().text()).map(Answers::adaptations).unwrap_or_default()
+    }
+
+    /// Returns the name of the lock that the design had before the form's answers.
+    pub fn design_own_lock(&self) -> Option<String> {
+        let file = self.design_file();
+        let first =
+            self.answers.of(&file.text()).and_then(Answers::first_text).map(|it| ScenarioSource::new(UNNAMED, it));
+        Some(first.unwrap_or(file).parse().ok()?.lock.kind.to_string())
     }
 
     /// Returns the review that should be running, if any. Leaving the view cancels it.
@@ -93,7 +102,10 @@ impl State {
     }
 
     /// Opens the route `design/{path}`.
-    pub(in crate::state) fn navigate_to_design(self, path: &str) -> State {
+    pub(in crate::state) fn navigate_to_design(mut self, path: &str) -> State {
+        if let Some(tested) = self.work.as_mut().and_then(|work| work.tested.take()) {
+            (self.work, self.draft) = (Some(self.current_form_of(*tested)), None);
+        }
         let (state, text) = (State { view: View::Design, error: None, ..self }, unescape(path));
         if text.is_empty() || text == state.design_file().text() {
             state
@@ -106,14 +118,15 @@ impl State {
         let mut design = self.current_or_new_design();
         match (action, &design.status) {
             (DesignAction::ReviewRun, _) => {
-                return State { work: Some(self.shown_work()), ..self }.navigate_to_design("");
+                return State { work: Some(Work { tested: None, ..self.shown_work() }), ..self }.navigate_to_design("");
             }
             (DesignAction::StartTask(task), _) => {
-                return match task.started_from(&self.design_work()) {
+                return match task.started_from(&self.design_file().text()) {
                     Ok(work) => self.open(work),
                     Err(error) => State { error: Some(error), ..self },
                 };
             }
+            (DesignAction::Edit(FormEdit::Answer(answer)), _) => return self.answer(answer),
             (DesignAction::Edit(edit), _) => return self.edit_design(|file| edit.apply(file)),
             (DesignAction::Refuse(error), _) => return State { error: Some(error), ..self },
             (DesignAction::Apply(index), JobStatus::Done(page)) if index < page.fixed.len() => {
@@ -126,9 +139,11 @@ impl State {
                 }
                 return State { design: Some(DesignState { slide: Some(index), ..design }), error: None, ..self };
             }
+            // The slides open when the review has ended.
+            (DesignAction::Present(0), JobStatus::Running(_)) => design.slide = Some(0),
             (DesignAction::StopPresenting, _) => design.slide = None,
             (DesignAction::Apply(_) | DesignAction::Present(_), _) => {}
-            (DesignAction::Toggle, JobStatus::Running(_)) => design.status = JobStatus::Idle,
+            (DesignAction::Toggle, JobStatus::Running(_)) => (design.status, design.slide) = (JobStatus::Idle, None),
             (DesignAction::Toggle, _) => {
                 design.status = JobStatus::Running(JobProgress::default());
                 design.interim = None;
@@ -166,6 +181,19 @@ impl State {
     fn current_or_new_design(&self) -> DesignState {
         let new = || DesignState { work: self.design_work(), status: self.design_status(), interim: None, slide: None };
         self.current_design().cloned().unwrap_or_else(new)
+    }
+
+    fn answer(mut self, answer: Answer) -> State {
+        let (mut work, text) = (self.design_work(), self.design_file().text().into_owned());
+        let answers = match self.answers.of(&text).cloned().unwrap_or_else(|| Answers::new(text.clone())).and(answer) {
+            Ok(answers) => Rc::new(answers),
+            Err(error) => return State { error: Some(error), ..self },
+        };
+        let definition = |text: &str| Scenario::parse(UNNAMED, text).ok()?.lock.spec().filter(|it| !it.is_built_in());
+        if definition(&text).is_some() && definition(answers.text()).is_none() && work.document.take().is_some() {
+            self.note = Some(tr!("This is saved as a new scenario, so that your lock definition stays in the other."));
+        }
+        State { answers: answers.clone(), ..self }.change(&work, &text, answers.text(), None)
     }
 
     fn edit_design(self, edit: impl FnOnce(&ScenarioSource) -> Result<String, Error>) -> State {

@@ -11,7 +11,7 @@ use locklab_core::time::Span;
 
 use crate::state::shared::messages;
 use crate::state::shared::view::{MAX_LINKED_BYTES, escape};
-use crate::state::{JobStatus, LoadedRun, State, View, Work};
+use crate::state::{Document, JobStatus, LoadedRun, State, View, Work};
 use crate::worker::{JobProgress, JobRequest, WorkerMessage};
 
 /// The form and the result of a review.
@@ -19,6 +19,8 @@ use crate::worker::{JobProgress, JobRequest, WorkerMessage};
 pub struct ReviewState {
     /// The lock to review: a built-in lock or a definition.
     pub subject: ReviewedLock,
+    /// The id of the definition's document, if it is one.
+    pub document: Option<String>,
     /// The lease as typed. Empty for the default.
     pub ttl: String,
     /// The work time as typed. Empty for the default.
@@ -57,6 +59,7 @@ impl Default for ReviewState {
     fn default() -> ReviewState {
         ReviewState {
             subject: ReviewedLock::BuiltIn("set-nx-ex".to_owned()),
+            document: None,
             ttl: String::new(),
             work: String::new(),
             status: JobStatus::Idle,
@@ -175,6 +178,7 @@ impl ReviewState {
 
 impl State {
     pub(in crate::state) fn apply_review_action(mut self, action: ReviewAction) -> State {
+        let before = self.review.clone();
         let review = Rc::make_mut(&mut self.review);
         // Most actions cancel a running review and discard the report. These are the exceptions.
         match (&action, &review.status) {
@@ -183,7 +187,7 @@ impl State {
             _ => review.status = JobStatus::Idle,
         }
         match action {
-            ReviewAction::SelectLock(name) => review.subject = ReviewedLock::BuiltIn(name),
+            ReviewAction::SelectLock(name) => (review.subject, review.document) = (ReviewedLock::BuiltIn(name), None),
             ReviewAction::EditDefinition(text) => {
                 review.is_edited = review.report_of_definition().is_some();
                 review.subject = pasted_definition(text);
@@ -199,13 +203,39 @@ impl State {
                 _ => None,
             }),
         }
+        if self.review.definition() != before.definition() {
+            self.save_definition();
+        }
         self
+    }
+
+    /// Saves the user's definition to its document, or to a new one. An emptied field starts another.
+    pub(in crate::state) fn save_definition(&mut self) {
+        let ReviewState { subject: ReviewedLock::Definition { name, text }, document, .. } =
+            ReviewState::clone(&self.review)
+        else {
+            return;
+        };
+        let document =
+            (!text.trim().is_empty()).then(|| self.store(document, &name, text, /* is_definition */ true));
+        Rc::make_mut(&mut self.review).document = document;
+    }
+
+    /// Puts the definition of a document into the form.
+    pub(in crate::state) fn open_definition(self, id: &str) -> State {
+        let Document { name, text, .. } = self.documents[id].clone();
+        let (subject, document) = (ReviewedLock::Definition { name, text }, Some(id.to_owned()));
+        State { review: Rc::new(ReviewState { subject, document, ..ReviewState::default() }), ..self }
     }
 
     /// Opens the route `review/{path}`. Without a path, or with the current one, the form and its report stay.
     pub(in crate::state) fn navigate_to_review(mut self, path: &str) -> State {
         if !path.is_empty() && self.review.route().strip_prefix('/') != Some(path) {
-            self.review = Rc::new(ReviewState::from_route(path));
+            let review = ReviewState::from_route(path);
+            let mut stored = self.documents.iter().filter(|(_, it)| it.is_definition && it.text == review.definition());
+            let is_own = matches!(review.subject, ReviewedLock::Definition { .. });
+            let document = stored.next().filter(|_| is_own).map(|(id, _)| id.clone());
+            self.review = Rc::new(ReviewState { document, ..review });
         }
         State { view: View::Review, playing: false, ..self }
     }

@@ -14,12 +14,10 @@ use locklab_core::tr;
 use serde::{Deserialize, Serialize};
 
 use super::run::Resolved;
-use crate::state::{
-    Check, DEFAULT_SCENARIO, LoadedRun, NewFault, NotLoaded, RunSource, Runner, Showcase, State, Task, Work,
-};
+use crate::state::{Check, DEFAULT_SCENARIO, LoadedRun, NewFault, NotLoaded, RunSource, Runner, Showcase, State, Work};
 use crate::worker::WhatIfRequest;
 
-/// The menus and buttons that are not as the scenario has them. Documents store it.
+/// The menus and buttons that are not as the scenario has them. Only the address keeps it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Choice {
@@ -71,7 +69,9 @@ impl Work {
     pub(in crate::state) fn design(&self) -> Result<RunSpec, Error> {
         let mut spec = RunSpec { lock: self.choice.lock.clone(), ..self.spec.clone() };
         let mut resolved = Resolved::new(&spec)?;
-        if let Some(ttl) = self.choice.lease.or_else(|| lease_for_other_lock(&resolved)) {
+        if let Some(ttl) =
+            self.choice.lease.or_else(|| lease_for_other_lock(&resolved.own, &resolved.lock, &resolved.as_run))
+        {
             spec.overrides.push(Override { key: "lock.ttl".into(), value: ttl.to_string() });
             resolved = Resolved::new(&spec)?;
         }
@@ -112,16 +112,13 @@ impl Work {
 }
 
 /// Returns the lease that the chosen lock needs in place of the file's `ttl`, if any.
-fn lease_for_other_lock(Resolved { own, lock, as_run, .. }: &Resolved) -> Option<Span> {
-    let (takes_lease, starter) = (lock.parameter(LockSpec::EXPLICIT_LEASE).is_ok(), Task::default().design());
+pub(in crate::state) fn lease_for_other_lock(own: &Scenario, lock: &LockSpec, as_run: &Scenario) -> Option<Span> {
     let mut scenario = as_run.clone();
     match own.lock.extra.get(LockSpec::EXPLICIT_LEASE) {
         _ if own.lock.kind == lock.name => return None,
         // The form asks for both with one question.
-        Some(LockParameter::Span(lease)) if !takes_lease => scenario.lock.ttl = *lease,
-        // A starter's TTL says nothing about the timeout of a library's watchdog, which few users change.
-        _ if takes_lease && (&own.title, own.lock.ttl) == (&starter.title, starter.lock.ttl) => {
-            scenario.lock.ttl = lock.defaults.ttl;
+        Some(LockParameter::Span(lease)) if lock.parameter(LockSpec::EXPLICIT_LEASE).is_err() => {
+            scenario.lock.ttl = *lease;
         }
         _ => {}
     }
@@ -156,18 +153,10 @@ impl State {
     }
 
     /// Shows `work`, which differs only in its choice, or else the reason that it cannot be shown.
-    pub(in crate::state) fn try_choice(mut self, work: Work) -> State {
-        if let Err(error) = self.ensure_valid_draft() {
-            return State { error: Some(error), ..self };
-        }
-        let mut next = self.clone();
-        next.save_choice(&work);
-        match next.try_show(work) {
+    pub(in crate::state) fn try_choice(self, work: Work) -> State {
+        match self.ensure_valid_draft().and_then(|()| self.clone().try_show(work)) {
             Ok(next) => next.record(None),
-            Err(error) => {
-                self.error = Some(error);
-                self
-            }
+            Err(error) => State { error: Some(error), ..self },
         }
     }
 }

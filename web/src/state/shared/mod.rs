@@ -1,11 +1,12 @@
 //! What several places need: routes, the user's work, runs, worker jobs, highlighting and error messages.
 
-mod choice;
+pub(super) mod choice;
 mod documents;
 mod highlight;
 mod highlight_lock;
 mod job;
 pub(super) mod messages;
+mod migration;
 pub(super) mod run;
 mod runner;
 mod source;

@@ -192,9 +192,7 @@ impl State {
         match action {
             Action::Return(_, work) | Action::Start(_, Some(work), _) => Some(self.current_form_of(work.clone())),
             Action::Document(DocumentAction::Open(id)) => Some(self.documents.get(id)?.work(id)),
-            Action::Start(Some(route), ..) if route.starts_with(WORK_ROUTE) => {
-                self.recent_documents().into_iter().next()
-            }
+            Action::Start(Some(route), ..) if route.starts_with(WORK_ROUTE) => self.last_scenario(),
             Action::Navigate(route) if route.starts_with(WORK_ROUTE) => self.work.clone(),
             Action::EditText(_) => self.work.clone(),
             _ => None,

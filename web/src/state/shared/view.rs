@@ -1,30 +1,31 @@
 //! Views and URL routing.
 //!
 //! The URL fragment is either a replay code (`L1-…`, optionally followed by `&step=…` or `&at=…`, `&with=…` or
-//! `&before=…`, `&axis=events` and `&draft=…`) or the name of a view with an optional path, such as `lessons/v1`.
+//! `&before=…`, `&axis=events`, `&from=…` and `&draft=…`) or the name of a view with an optional path, such as `lessons/v1`.
 //! Either kind of fragment is called a route.
 
 use std::rc::Rc;
 
-use locklab_core::api::{Error, RunSpec};
+use locklab_core::api::{Error, RunSpec, ScenarioSource};
 use locklab_core::i18n::Language;
-use locklab_core::replay::ReplayCode;
+use locklab_core::replay::{ChoiceSpec, Override, ReplayCode, pack_text, unpack_text};
 use locklab_core::time::{Span, Time};
 use locklab_core::view::AxisMode;
 use locklab_core::{msg, tr};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+use serde::{Deserialize, Serialize};
 
 use super::messages;
 use crate::state::{
-    Action, Cursor, DesignAction, DocumentAction, GameAction, ImportAction, MAX_COMPARED, Move, ReviewAction,
-    RunSource, State, Work,
+    Action, Choice, Cursor, DesignAction, DocumentAction, GameAction, ImportAction, MAX_COMPARED, Move, NewFault,
+    ReviewAction, RunSource, State, Work,
 };
 
 /// A longer text is left out of the URL.
 pub(in crate::state) const MAX_LINKED_BYTES: usize = 16 << 10;
 
-/// A link has at most a position, compared locks, an axis and a draft. More would only cause more runs.
-const MAX_OPTIONS: usize = 4;
+/// A link has at most a position, compared locks, an axis, choices and a draft. More would only cause more runs.
+const MAX_OPTIONS: usize = 5;
 
 /// A top-level view.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -164,7 +165,8 @@ impl State {
         }
         // A replay code holds only a valid scenario. Append invalid editor text, so that Back and reload keep it.
         let draft = self.invalid_draft().filter(|draft| draft.text.len() <= MAX_LINKED_BYTES);
-        Some(self.permalink()? + &draft.map_or_else(String::new, |draft| format!("&draft={}", escape(&draft.text))))
+        let Some(link) = self.permalink() else { return self.invalid_draft().map(|_| format!("{WORK_ROUTE}/editor")) };
+        Some(link + &draft.map_or_else(String::new, |draft| format!("&draft={}", escape(&draft.text))))
     }
 
     /// Returns the replay code, followed by the cursor position and the compared locks.
@@ -186,6 +188,10 @@ impl State {
         }
         if self.axis == AxisMode::Adaptive {
             link.push_str("&axis=events");
+        }
+        let drawn = self.drawn.as_ref().filter(|(_, run)| Rc::ptr_eq(run, &self.loaded));
+        if let Some((work, _)) = drawn.filter(|(work, _)| work.choice != work.choice.only_lock()) {
+            link.push_str(&format!("&from={}", work.packed()));
         }
         Some(link)
     }
@@ -223,15 +229,21 @@ impl State {
         let (text, work) = (work.text(), self.current_form_of(work));
         // The options are about the text that the document had then.
         let options = if text == work.text() { options } else { "" };
-        self.save_choice(&work);
-        State { view, ..self.leave_page() }.open(work).with_options(options, /* takes_draft */ false)
+        let state = State { view, ..self.leave_page() };
+        let state = match spec_of(page) {
+            // The address has the last run before the errors.
+            Ok((spec, _)) if options.contains("draft=") => state.open(Work::new(spec)).open_typed(work),
+            _ => state.open(work),
+        };
+        state.with_options(options, /* takes_draft */ false)
     }
 
     fn leave_page(mut self) -> State {
         if let (View::Lessons, Some(shown)) = (self.view, &self.presentation) {
             self.lessons.left_at = shown.index;
         }
-        self.lessons.notes = None;
+        (self.lessons.notes, self.note) = (None, None);
+        self.undo_history.stop_merging();
         self.design.iter_mut().for_each(|design| design.slide = None);
         self.end_presentation()
     }
@@ -251,8 +263,20 @@ impl State {
         let is_work = self.drawn.as_ref().is_some_and(|(work, run)| {
             work.is_like(&self.shown_work()) && run.replay_code().as_deref() == Some(replay_code)
         });
-        let state = State { view: self.timeline_view(), ..self };
-        let state = if is_work && state.invalid_draft().is_none() { state.show() } else { state.open(Work::new(spec)) };
+        let tested = (self.view == View::Design).then(|| Box::new(self.shown_work()));
+        let mut state = State { view: self.timeline_view(), ..self };
+        if is_work && state.invalid_draft().is_none() {
+            state = state.show();
+        } else {
+            // The choices count only if they still lead to the sender's run.
+            let packed = options.split('&').find_map(|option| option.strip_prefix("from="));
+            let chosen = packed.and_then(Work::unpacked).map(|work| state.clone().open(work));
+            let is_same = |it: &State| it.loaded.run().is_ok_and(|run| code.verify(&run.history).is_none());
+            state = match chosen.filter(|it| it.runner.job().is_some() || (it.error.is_none() && is_same(it))) {
+                Some(chosen) => chosen,
+                None => state.open(Work { tested, ..Work::new(spec) }),
+            };
+        }
         let warning = state.loaded.run().ok().and_then(|run| code.verify(&run.history)).map(Error::new);
         let error = state.invalid_draft().map_or(warning, |draft| draft.error.clone());
         State { error, ..state }.with_options(options, /* takes_draft */ true)
@@ -274,7 +298,7 @@ impl State {
             },
             "draft" if takes_draft => {
                 let work = Work::from_text(state.loaded.source.name(), &value);
-                State { panel: Panel::Editor, ..state }.open(work)
+                state.open_typed(work)
             }
             "axis" if value == "events" => State { axis: AxisMode::Adaptive, ..state },
             "with" => value.split(',').take(MAX_COMPARED).fold(state, State::add_comparison),
@@ -284,6 +308,37 @@ impl State {
             }
             _ => state,
         })
+    }
+}
+
+/// What a link says about the choices that have led to its run.
+#[derive(Serialize, Deserialize)]
+struct LinkedChoice {
+    name: String,
+    /// `None` for a built-in scenario.
+    text: Option<String>,
+    overrides: Vec<Override>,
+    choices: Option<ChoiceSpec>,
+    choice: Choice,
+    is_shop: bool,
+}
+
+impl Work {
+    fn packed(&self) -> String {
+        let Work { spec: RunSpec { scenario, overrides, choices, .. }, choice, is_shop, .. } = self.clone();
+        let text = (!scenario.is_built_in()).then(|| scenario.text().into_owned());
+        let linked = LinkedChoice { name: scenario.name, text, overrides, choices, choice, is_shop };
+        pack_text(&serde_json::to_string(&linked).expect("choices are serializable"))
+    }
+
+    fn unpacked(packed: &str) -> Option<Work> {
+        let LinkedChoice { name, text, overrides, choices, choice, is_shop } =
+            serde_json::from_str(&unpack_text(packed)?).ok()?;
+        let scenario =
+            text.map_or_else(|| ScenarioSource::built_in(&name).ok(), |text| Some(ScenarioSource::new(&name, &text)))?;
+        // Each button costs a search.
+        let is_possible = choice.faults.len() <= NewFault::ALL.len();
+        is_possible.then(|| Work { choice, is_shop, ..Work::new(RunSpec { scenario, lock: None, overrides, choices }) })
     }
 }
 

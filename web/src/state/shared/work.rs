@@ -3,16 +3,24 @@
 //! [`State::open`] shows another scenario, [`State::choose`] changes the choice, and [`State::change`] the text. Only
 //! the last saves a document.
 
+use std::rc::Rc;
+
 use locklab_core::api::{Error, RunSpec, ScenarioSource};
-use locklab_core::locks::{self, LockSpec};
-use locklab_core::scenario::{LockSetup, Scenario, library, set, with_line_ends_of};
+use locklab_core::i18n::Text;
+use locklab_core::scenario::{Scenario, library, with_line_ends_of};
+use locklab_core::tr;
 use serde::{Deserialize, Serialize};
 
 use super::run::Resolved;
-use crate::state::{Choice, DEFAULT_SCENARIO, Draft, NotLoaded, Panel, State, Task, UndoHistory, View};
+use crate::state::{
+    Choice, DEFAULT_SCENARIO, Draft, LoadedRun, NotLoaded, Panel, RunSource, State, Task, UndoHistory, View,
+};
 
 /// The name of a scenario that comes from no file.
 pub(in crate::state) const UNNAMED: &str = "scenario";
+
+/// Typing after a pause of so many milliseconds is undone by itself.
+const TYPING_PAUSE: u64 = 1_000;
 
 /// A document, an example, a starter or a link, as one tab has it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,6 +35,9 @@ pub struct Work {
     pub spec: RunSpec,
     /// What is chosen beside it.
     pub choice: Choice,
+    /// The design that the review goes on with, if this is one of its tests.
+    #[serde(default)]
+    pub tested: Option<Box<Work>>,
 }
 
 impl Work {
@@ -35,7 +46,7 @@ impl Work {
         let is_shop =
             spec.scenario.name == DEFAULT_SCENARIO && spec.scenario.is_built_in() && spec.overrides.is_empty();
         let choice = Choice { lock: spec.lock.take(), ..Choice::default() };
-        Work { document: None, is_changed_here: false, is_shop, spec, choice }
+        Work { document: None, is_changed_here: false, is_shop, spec, choice, tested: None }
     }
 
     pub(in crate::state) fn from_text(name: &str, text: &str) -> Work {
@@ -63,40 +74,6 @@ impl Work {
     pub(in crate::state) fn is_like(&self, other: &Work) -> bool {
         (&self.spec, &self.choice) == (&other.spec, &other.choice)
     }
-
-    /// Returns the work after `shown`, the text that follows from it and its choice, has been changed to `edited`.
-    ///
-    /// If possible, the change is made beneath the choice, which can then still be taken back. Otherwise the edited
-    /// text takes the place of both, and is a new document if the old one would lose anything.
-    fn changed(&self, shown: &str, edited: &str, may_merge: bool) -> Work {
-        let (name, own_text) = (&self.spec.scenario.name, self.text());
-        let with = |text: &str, choice| Work { document: self.document.clone(), choice, ..Work::from_text(name, text) };
-        let whole = with(edited, Choice::default());
-        if shown == own_text {
-            return whole;
-        }
-        let parse = |text: &str| Scenario::parse(name, text).ok();
-        let (Some(own), Some(before)) = (parse(&own_text), parse(shown)) else {
-            return Work { document: None, ..whole };
-        };
-        if let Some(after) = parse(edited).filter(|_| may_merge && self.choice.faults.is_empty()) {
-            let lease = self.choice.lease.filter(|_| after.lock.ttl == before.lock.ttl);
-            let fixed_lease = set(&own_text, &format!("{}={}", LockSpec::EXPLICIT_LEASE, after.lock.ttl)).ok();
-            let texts = after.merges(&before, &own_text).chain(fixed_lease).filter(|text| parse(text).is_some());
-            let mut merged = texts.map(|text| with(&text, Choice { lease, ..self.choice.clone() }));
-            let is_right = |work: &Work| work.file().parse().is_ok_and(|it| it.to_toml() == after.to_toml());
-            if let Some(merged) = merged.find(is_right) {
-                return merged;
-            }
-        }
-        let mut back = before;
-        let can_go_back = locks::lookup(&own.lock.kind).is_some_and(|lock| {
-            back.change_lock(lock, LockSetup::AsStated);
-            back.lock.ttl = own.lock.ttl;
-            back.to_toml() == own.to_toml()
-        });
-        Work { document: whole.document.filter(|_| can_go_back), ..whole }
-    }
 }
 
 impl State {
@@ -115,7 +92,7 @@ impl State {
 
     /// Shows other work. No document changes.
     pub(in crate::state) fn open(self, work: Work) -> State {
-        State { work: Some(work), compared: Vec::new(), picker_open: false, ..self }.show().record(None)
+        State { work: Some(work), compared: Vec::new(), picker_open: false, note: None, ..self }.show().record(None)
     }
 
     /// Saves the change from the text `shown` to `edited`, and shows it.
@@ -123,20 +100,35 @@ impl State {
         if shown == edited {
             return State { error: None, ..self };
         }
-        self.work = Some(self.save(work.changed(shown, edited, /* may_merge */ true)));
+        self.save_edit(work, shown, Work::from_text(&work.spec.scenario.name, edited));
         self.show().record(merge_key)
     }
 
     /// Saves the editor's text, whatever it is.
     pub(in crate::state) fn save_typed(mut self, text: String) -> State {
-        let (work, shown) = (self.shown_work(), self.editor_text());
-        let text = with_line_ends_of(shown, text);
-        let mut work = work.changed(shown, &text, /* may_merge */ false);
-        work.spec.scenario = ScenarioSource::new(name_for(&work.spec.scenario.name, &text), &text);
-        State { work: Some(self.save(work)), draft: Some(Draft { text, error: None }), ..self }
+        let (work, shown) = (self.shown_work(), self.editor_text().to_owned());
+        let text = with_line_ends_of(&shown, text);
+        let stored = work.document.as_ref().and_then(|id| self.documents.get(id));
+        if stored.is_some_and(|it| it.text != text && it.changed_at + TYPING_PAUSE < self.now) {
+            self.undo_history.stop_merging();
+        }
+        self.save_edit(&work, &shown, Work::from_text(name_for(&work.spec.scenario.name, &text), &text));
+        State { draft: Some(Draft { text, error: None }), ..self }
     }
 
-    /// Brings the timeline up to date with the work. A text with errors goes into the editor, and the last run stays.
+    /// Saves `edited` in place of `work`, for which the text `shown` was edited. A choice that this text includes must
+    /// not get into the document, which stays as it is.
+    fn save_edit(&mut self, work: &Work, shown: &str, edited: Work) {
+        let includes_choice = work.choice != Choice::default() && shown != work.text();
+        if includes_choice {
+            self.note = Some(tr!("Your choices are now part of the text, which is saved as a new scenario."));
+        }
+        let document = work.document.clone().filter(|_| !includes_choice);
+        self.work = Some(self.save(Work { document, is_shop: false, ..edited }));
+    }
+
+    /// Brings the timeline up to date with the work. A text with errors goes into the editor. The last run stays only if
+    /// it is that of the same text before it was typed in.
     pub(in crate::state) fn show(self) -> State {
         let (work, was_touched) = (self.shown_work(), self.work.is_some());
         // A choice that a link or an earlier text allowed must not keep the text from being shown.
@@ -151,12 +143,30 @@ impl State {
             Ok(state) => State { work: state.work.filter(|_| was_touched), ..state },
             Err(_) if self.view == View::Design => State { error: None, ..self },
             Err(error) => {
-                let is_borrowed = self.loaded.is_lesson || self.loaded.is_imported();
-                let state = if is_borrowed { State { work: None, ..self }.show() } else { self };
+                let is_typed = self.draft.as_ref().is_some_and(|draft| draft.text == work.text());
+                let has_own_run = is_typed && self.loaded.is_editable();
+                let state = if has_own_run { self } else { self.without_run(&work) };
                 let draft = Some(Draft { text: work.text(), error: Some(error) });
                 State { work: Some(work), draft, panel: Panel::Editor, playing: false, error: None, ..state }
             }
         }
+    }
+
+    fn without_run(self, work: &Work) -> State {
+        let example = State::new(self.language).loaded;
+        let mut loaded = LoadedRun {
+            source: RunSource::Simulated(work.spec.clone()),
+            text: work.text(),
+            run: Err(tr!("There is no run until the text has no errors.")),
+            ..Rc::unwrap_or_clone(example)
+        };
+        (loaded.scenario.title, loaded.scenario.question) = (tr!("A text with errors"), Text::default());
+        State { compared: Vec::new(), ..self }.set_run(LoadedRun { is_changed: true, ..loaded })
+    }
+
+    /// Opens a text with errors that was typed into the scenario of the present run.
+    pub(in crate::state) fn open_typed(self, work: Work) -> State {
+        State { draft: Some(Draft { text: work.text(), error: None }), panel: Panel::Editor, ..self }.open(work)
     }
 
     /// Makes `work` the tab's, with its run unless the review is open.
@@ -192,10 +202,12 @@ impl State {
         }
         let Some(work) = step(&mut self.undo_history) else { return self };
         let document = self.work.as_ref().and_then(|work| work.document.clone());
-        self.work = work.map(|work| match work.document.is_some() && work.document == document {
-            true => self.save(work),
-            false => self.current_form_of(work),
-        });
+        let text = self.work.as_ref().map(Work::text);
+        self.work =
+            work.map(|work| match work.document.is_some() && work.document == document && Some(work.text()) != text {
+                true => self.save(work),
+                false => self.current_form_of(work),
+            });
         self.show()
     }
 

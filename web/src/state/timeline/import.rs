@@ -9,7 +9,7 @@ use std::sync::Arc;
 use locklab_core::api::Error;
 use locklab_core::history::History;
 use locklab_core::lock_review::ReviewedLock;
-use locklab_core::utf8_reader;
+use locklab_core::{tr, utf8_reader};
 
 use crate::state::review::lock::pasted_definition;
 use crate::state::shared::messages;
@@ -86,6 +86,10 @@ impl State {
                 self.show_review(review).apply_review_action(ReviewAction::Start)
             }
             "md" | "markdown" => self.open_lesson(Chapter::own(&name, &text), ""),
+            // A scenario with a mistake opens in the editor. Another file would only push the user's work aside.
+            "toml" if !text.lines().any(|line| line.trim_start_matches([' ', '\t', '[']).starts_with("client")) => {
+                self.fail_import(&name, Error::new(tr!("it has no [[client]], so it is not a scenario")))
+            }
             "toml" => {
                 let view = if self.view == View::Design { View::Design } else { View::Run };
                 State { view, import: None, ..self }.open(Work::from_text(stem, &text))

@@ -11,6 +11,8 @@ use locklab_core::time::Span;
 /// An answer. There is one variant for each question. A duration is `None` if its field is empty.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Answer {
+    /// The name of the lock.
+    Lock(String),
     /// The lock's lease, or the timeout of its watchdog.
     Ttl(Option<Span>),
     /// Whether the caller passes a fixed lease, which turns the watchdog off.
@@ -105,6 +107,7 @@ impl Answer {
 
     fn as_setting(&self) -> (&'static str, String) {
         match self {
+            Answer::Lock(name) => ("lock", name.clone()),
             Answer::Ttl(span) => ("ttl", duration_text(*span)),
             Answer::HasLease(is_on) => ("has_lease", is_on.to_string()),
             Answer::Lease(span) => (LockSpec::EXPLICIT_LEASE, duration_text(*span)),

@@ -7,6 +7,7 @@
 //! the form can always show the text.
 
 mod answer;
+mod answers;
 mod input;
 mod pause;
 mod question;
@@ -15,6 +16,7 @@ mod task;
 mod write;
 
 pub use answer::{Answer, CallKey, IfTaken, KeyScope, RedisSetup, Spent, Store, Update};
+pub use answers::Answers;
 pub use input::{Input, parse_duration};
 pub use question::Question;
 pub use steps::{Program, StepEdit};
@@ -61,18 +63,18 @@ impl FormEdit {
 }
 
 impl Task {
-    /// Returns the starter, with the lock and the servers of `work`. An answer about the user's system stays too, if
+    /// Returns the starter, with the lock and the servers of `text`. An answer about the user's system stays too, if
     /// they have changed it and if this task allows it.
-    pub(super) fn started_from(self, work: &Work) -> Result<Work, Error> {
+    pub(super) fn started_from(self, text: &str) -> Result<Work, Error> {
         let answers = |scenario: &Scenario| Vec::from_iter(Question::all(scenario).into_iter().map(|it| it.answer));
-        let mut scenario = Scenario::parse(UNNAMED, &work.text())?;
+        let mut scenario = Scenario::parse(UNNAMED, text)?;
         let (given, mut changed) = (answers(Task::of(&scenario).design()), answers(&scenario));
         changed.retain(|own| own.outlasts_task() && !given.contains(own));
         self.impose(&mut scenario);
         let text = changed.into_iter().fold(validated(scenario.to_toml())?, |text, answer| {
             FormEdit::Answer(answer).apply(&ScenarioSource::new(UNNAMED, &text)).unwrap_or(text)
         });
-        Ok(Work { choice: work.choice.only_lock(), ..Work::from_text(UNNAMED, &text) })
+        Ok(Work::from_text(UNNAMED, &text))
     }
 }
 

@@ -79,7 +79,13 @@ pub struct Question {
 }
 
 impl Question {
-    /// Returns all questions that apply to a scenario.
+    /// Returns the question for the lock, which has a menu of its own.
+    pub(super) fn lock(scenario: &Scenario) -> Question {
+        let answer = Answer::Lock(scenario.lock.spec().map_or_else(String::new, |lock| lock.name.to_string()));
+        Question { label: msg!("Which lock?"), answer, input: Input::Name(Answer::Lock) }
+    }
+
+    /// Returns all other questions that apply to a scenario.
     pub fn all(scenario: &Scenario) -> Vec<Question> {
         let Some(lock) = &scenario.lock.spec() else { return Vec::new() };
         [

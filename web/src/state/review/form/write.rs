@@ -3,8 +3,10 @@
 use locklab_core::api::Error;
 use locklab_core::application::Reaction;
 use locklab_core::history::ClientStep;
-use locklab_core::locks::{LockParameter, LockSpec};
-use locklab_core::scenario::{EditKind, FailoverMode, KeyTemplate, LockSettings, Placeholder, Scenario, set};
+use locklab_core::locks::{self, LockParameter, LockSpec};
+use locklab_core::scenario::{
+    Adaptation, EditKind, FailoverMode, KeyTemplate, LockSettings, LockSetup, Placeholder, Scenario, Topology, set,
+};
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::ClientId;
 
@@ -12,6 +14,7 @@ use super::answer::{Answer, CallKey, IfTaken, KeyScope, RedisSetup, Spent, Updat
 use super::pause::set_pause;
 use super::steps::{main_work, options_mut, set_calls};
 use super::task::Task;
+use crate::state::shared::choice::lease_for_other_lock;
 
 /// The first value of a wait or a delay that the user has just switched on.
 const FIRST_DELAY: Span = Span::from_secs(10);
@@ -22,6 +25,7 @@ const FIRST_STOCK: i64 = 1;
 /// Returns `text`, which describes `scenario`, with the answer. The result may be invalid.
 pub(super) fn with_answer(mut scenario: Scenario, text: &str, answer: &Answer) -> Result<String, Error> {
     match answer {
+        Answer::Lock(name) => drop(set_lock(&mut scenario, locks::find(name).map_err(|it| Error::new(it.message()))?)),
         Answer::HasLease(has_lease) => set_explicit_lease(&mut scenario, *has_lease),
         Answer::KeyScope(scope) => set_key_scope(&mut scenario, scope),
         Answer::IfTaken(answer) => set_if_taken(&mut scenario, *answer),
@@ -75,6 +79,22 @@ fn removals_for(setup: RedisSetup) -> &'static [&'static str] {
         RedisSetup::Replicated(FailoverMode::Sentinel) => &["servers.shards="],
         RedisSetup::Replicated(FailoverMode::Cluster) => &[],
     }
+}
+
+/// Changes the lock, and returns what else had to change.
+pub(super) fn set_lock(scenario: &mut Scenario, lock: &LockSpec) -> Vec<Adaptation> {
+    let old = scenario.clone();
+    // The nodes of a quorum are part of that lock.
+    let leaves_quorum = matches!(old.servers.topology, Some(Topology::Independent { .. }));
+    let adaptations = scenario.change_lock(lock, if leaves_quorum { LockSetup::Usual } else { LockSetup::AsStated });
+    scenario.lock.ttl = old.lock.ttl;
+    // A TTL says nothing about the timeout of a library's watchdog, which few users change.
+    let has_timeout = |lock: &LockSpec| lock.parameter(LockSpec::EXPLICIT_LEASE).is_ok();
+    if has_timeout(lock) && !old.lock.spec().is_some_and(|old| has_timeout(&old)) {
+        scenario.lock.ttl = lock.defaults.ttl;
+    }
+    scenario.lock.ttl = lease_for_other_lock(&old, lock, scenario).unwrap_or(scenario.lock.ttl);
+    adaptations
 }
 
 /// Adds a fixed lease, at first as long as the watchdog's timeout, or removes it.
