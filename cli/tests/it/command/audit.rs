@@ -132,7 +132,10 @@ fn whatever_can_hide_a_defect_gives_exit_code_3() {
 #[ignore = "slow; run by cargo xtask test slow"]
 fn a_defect_outranks_unreadable_lines_and_harmless_lines_do_not_count() {
     let damaged = fs::read_to_string(workspace().join(LOG)).unwrap() + "damaged\n";
-    let pasted = format!("$ redis-cli monitor\n\n# staging\r\n+OK\n{}  \n^C\n", sound_log());
+    let pasted = format!(
+        "$ redis-cli monitor\nWarning: Using a password with '-a'\n\n# staging\r\n+OK\n{}  \n^C\n",
+        sound_log()
+    );
     for (log, code, verdict, reasons) in [(damaged, 1, "defects", 1), (pasted, 0, "no-defect", 0)] {
         let result = locklab_with(&["audit", "-", "--format", "json"], &[], log.as_bytes());
         let report: Value = result.stdout.parse().expect(&result.stderr);

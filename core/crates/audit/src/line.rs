@@ -15,8 +15,8 @@ const MAX_LINE_BYTES: usize = 4 << 20;
 /// No address is longer. The limit on the path of a Unix socket is 108 bytes.
 const MAX_ADDRESS_BYTES: usize = 128;
 
-/// The prefixes of comment lines that people add to a pasted log.
-const REMARK_MARKS: [&[u8]; 5] = [b"#", b"//", b"<-", b"^", b"```"];
+/// The prefixes of comment lines that people add to a pasted log, and of a warning of `redis-cli -a`.
+const REMARK_MARKS: [&[u8]; 6] = [b"#", b"//", b"<-", b"^", b"```", b"Warning: Using a password"];
 
 /// The last second of the year 9999. A later timestamp is a damaged one.
 const MAX_SECONDS: u64 = 253_402_300_799;

@@ -1,6 +1,7 @@
 //! Says what the tests of a design covered.
 
 use locklab_compare::FailureMode;
+use locklab_edits::Design;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::Topology;
@@ -39,11 +40,7 @@ pub(super) fn scope(review: &Review) -> Vec<Text> {
     let keeps_key = design.minimum_hold().is_some() && !design.is_scheduled_job();
     let latest = fixed.runnable().and_then(|test_bed| test_bed.next_run()).filter(|_| keeps_key);
     sentences.extend(latest.map(|latest| tr!("All requests for one run start within {latest}.", latest)));
-    let has_keep_alive = design.scenario.servers.database.keep_alive > Span::ZERO;
-    sentences.extend(
-        (!fixed.is_flawed() && !has_keep_alive && design.scenario.locks_in_session(&design.lock))
-            .then(|| tr!("The tests assume that the database notices a lost client at once (`keep_alive`).")),
-    );
+    sentences.extend(keep_alive(design).filter(|_| !fixed.is_flawed()));
     sentences.extend(searches_cut_short(review));
     sentences.extend(skipped_selection(review));
     if matches!(review.verdict(review.current()), Verdict::Safe | Verdict::NotJudged) {
@@ -86,6 +83,14 @@ fn bounds(review: &Review, Assessment { design, .. }: &Assessment) -> Option<Tex
     let fault = if review.has_selected_faults() { tr!("one of the selected faults") } else { tr!("one fault") };
     let limit = Plan::new(&design.scenario, &design.lock).ok()?.max_delay_and_clock_step();
     Some(tr!("two requests and {fault}, with delays and clock jumps of up to {limit}", fault, limit))
+}
+
+/// Says how long a client that is cut off keeps what it has locked in a database. Such a wait is no harm in a test.
+fn keep_alive(Design { scenario, lock, .. }: &Design) -> Option<Text> {
+    scenario.locks_in_session(lock).then(|| match scenario.servers.database.keep_alive {
+        Span::ZERO => tr!("The tests assume that the database notices a lost client at once (`keep_alive`)."),
+        time => tr!("What a lost client has locked in the database stays locked for {time} (`keep_alive`).", time),
+    })
 }
 
 /// Names the timeout that ended the wait for a lost reply, if the file's clients would wait for good.

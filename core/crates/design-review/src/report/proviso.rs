@@ -192,7 +192,8 @@ fn foreign_key(Design { scenario, lock, .. }: &Design) -> Option<Proviso> {
         margin: None,
         clause: tr!("`{child}` has no foreign key to `{parent}`", child, parent),
         hint: tr!(
-            "With a foreign key, two such transactions deadlock in MySQL. Put `read {parent} for-update` before the insert.",
+            "With a foreign key, MySQL deadlocks if two transactions insert into `{child}` and then update `{parent}`. Put `read {parent} for-update` right after `begin`.",
+            child,
             parent
         ),
     })

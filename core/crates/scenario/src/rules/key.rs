@@ -138,8 +138,9 @@ fn placeholder(placeholder: &Placeholder, resources: &[ResourceSettings]) -> Opt
         (Placeholder::Cell(name), false) => {
             let problem = Problem::at_value("key", tr!("unknown placeholder `{given}` in the lock key", given));
             Some(problem.allowed(known_placeholders(resources)).hint(tr!(
-                "if requests with a different `{name}` share the data, as users share a stock, write `{{client}}`; if each `{name}` has data of its own, give that resource `name = \"{name}\"`. The Redis hash tag `{{{{{name}}}}}` would be one key for all requests",
-                name = if is_valid_name(name) { name.to_string() } else { "user".to_owned() }
+                "if requests with a different `{typed}` share the data, as users share a stock, write `{{client}}`; if each `{typed}` has data of its own, give that resource `name = \"{name}\"` and write `{{{name}}}`. The Redis hash tag `{{{{{typed}}}}}` would be one key for all requests",
+                typed = excerpt(name),
+                name = Some(name.replace('.', "_")).filter(|name| is_valid_name(name)).unwrap_or_else(|| "id".to_owned())
             )))
         }
         (Placeholder::OwnCell | Placeholder::Client | Placeholder::Operation, true) => {
