@@ -24,7 +24,7 @@ impl Scenario {
 
     /// Iterates over ways to make the change from `old` to this scenario in `source`, the least change first.
     ///
-    /// `source` may describe a third scenario. The caller must check the result, which need not even be valid.
+    /// The caller must check the result, which need not even be valid.
     fn merges(&self, old: &Scenario, source: &str) -> impl Iterator<Item = String> {
         [Some(true), Some(false), None].into_iter().filter_map(move |keeps_keys| {
             let mut file: DocumentMut = source.parse().ok()?;
