@@ -208,3 +208,13 @@ fn a_run_that_has_already_failed_offers_no_search() {
         assert_eq!(render(with_run(scenario, lock)).contains("find-failure"), is_offered, "{scenario}, {lock}");
     }
 }
+
+#[test]
+fn a_combined_fault_leaves_the_others_their_effect() {
+    let start = crate::open("timeline").apply(Action::ToggleCombining);
+    for (fault, name) in NewFault::ALL {
+        let combined = what_if(&start, fault);
+        assert_eq!(combined.error, None, "{name}");
+        assert_eq!(combined.loaded.run().unwrap().report.ineffective_faults, [], "{name}");
+    }
+}

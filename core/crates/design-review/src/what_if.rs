@@ -11,7 +11,7 @@ use locklab_history::ClientStep;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
-use locklab_scenario::{FailoverMode, Fault, Milestone, Replication, Scenario, Topology, Trigger};
+use locklab_scenario::{FailoverMode, Fault, Milestone, Replication, Scenario, Topology, Trigger, main_work};
 
 use crate::sweep::follows_read;
 use crate::{Condition, TestBed, Trial};
@@ -44,8 +44,12 @@ pub fn what_if(design: &Design, modes: &[FailureMode]) -> Result<WhatIf, Text> {
         Topology::Independent { .. } => modes = &[FailureMode::CrashServer],
         _ => add_replicas(&mut plain),
     }
-    let mut found = if modes == [FailureMode::LongWork] { with_long_work(&plain)? } else { with_fault(&plain, modes)? };
-    found.scenario.faults.splice(..0, design.scenario.faults.iter().cloned());
+    let faults = &design.scenario.faults[..];
+    // If one of them has no effect as it is, the new fault is not to blame.
+    let kept = if !faults.is_empty() && try_out(&plain, &[], design.scenario.clone()).is_some() { faults } else { &[] };
+    let mut found =
+        if modes == [FailureMode::LongWork] { with_long_work(&plain, kept)? } else { with_fault(&plain, kept, modes)? };
+    found.scenario.faults.splice(..0, faults.iter().cloned());
     found.scenario.validate().map_err(|error| error.reason)?;
     Ok(found)
 }
@@ -66,18 +70,17 @@ fn usual_length(design: &Design) -> Span {
     Span(design.ttl().0 * 3 / 2)
 }
 
-fn with_long_work(design: &Design) -> Result<WhatIf, Text> {
+fn with_long_work(design: &Design, kept: &[Fault]) -> Result<WhatIf, Text> {
     let mut scenario = design.scenario.clone();
-    let steps = scenario.clients.iter_mut().take(1).flat_map(|client| &mut client.steps);
-    let work = steps.filter_map(|step| if let ClientStep::Work(work) = step { Some(work) } else { None });
-    let longest = work.rev().max_by_key(|work| **work).ok_or_else(|| tr!("the first client does no work"))?;
-    *longest += usual_length(design);
-    try_out(design, scenario).ok_or_else(|| tr!("the scenario cannot run with longer work"))
+    let steps = &mut scenario.clients[0].steps;
+    let (index, work) = main_work(steps).ok_or_else(|| tr!("the first client does no work"))?;
+    steps[index] = ClientStep::Work(work + usual_length(design));
+    try_out(design, kept, scenario).ok_or_else(|| tr!("the scenario cannot run with longer work"))
 }
 
-fn with_fault(design: &Design, modes: &[FailureMode]) -> Result<WhatIf, Text> {
+fn with_fault(design: &Design, kept: &[Fault], modes: &[FailureMode]) -> Result<WhatIf, Text> {
     let test_bed = TestBed::new(design.clone())?;
-    let with_faults = |faults| try_out(design, Scenario { faults, ..design.scenario.clone() });
+    let with_faults = |faults| try_out(design, kept, Scenario { faults, ..design.scenario.clone() });
     let injections = modes.iter().flat_map(|mode| test_bed.usual_injections(*mode));
     // Of equal runs, the first is the most typical. A run without a verdict answers nothing.
     let typical =
@@ -90,7 +93,7 @@ fn with_fault(design: &Design, modes: &[FailureMode]) -> Result<WhatIf, Text> {
         let finding = test_bed.evaluate_until(Condition::Mode(*mode), &mut |so_far| so_far.has_damage());
         if let Some((harm, trial)) = finding.harms.first_key_value() {
             let trial = test_bed.minimized(Trial::clone(trial), *harm);
-            let runs = like_trial(design, &trial).into_iter().filter_map(|scenario| try_out(design, scenario));
+            let runs = like_trial(design, &trial).into_iter().filter_map(|scenario| try_out(design, kept, scenario));
             let is_worse = |run: &WhatIf| typical.as_ref().is_none_or(|typical| run.verdict < typical.verdict);
             let worst = runs.min_by_key(|run| run.verdict);
             if let Some(harmful) = worst.filter(|run| run.verdict.is_failure() && is_worse(run)) {
@@ -137,9 +140,14 @@ fn like_trial(design: &Design, trial: &Trial) -> [Scenario; 3] {
     [with_faults, with_starts, Scenario { name, title, question, takeaway, ..trial.scenario.clone() }]
 }
 
-/// Runs a scenario, unless it is invalid or one of its faults has no effect.
-fn try_out(design: &Design, scenario: Scenario) -> Option<WhatIf> {
+/// Runs a scenario, unless it is invalid or a fault has no effect, either there or together with the `kept` faults.
+///
+/// A crash, for example, must not come before a pause of the same client.
+fn try_out(design: &Design, kept: &[Fault], scenario: Scenario) -> Option<WhatIf> {
     scenario.validate().ok()?;
     let run = TrialRun::new(design, &scenario).filter(|run| run.report.ineffective_faults.is_empty())?;
+    if !kept.is_empty() {
+        try_out(design, &[], Scenario { faults: [kept, &scenario.faults].concat(), ..scenario.clone() })?;
+    }
     Some(WhatIf { verdict: run.report.run_verdict, scenario })
 }

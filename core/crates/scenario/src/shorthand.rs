@@ -1,13 +1,13 @@
 //! Expands a `--set` key that names no table, such as `work`, `pause` or `guard`, into the keys that it stands for.
 
-use locklab_history::time::Span;
+use locklab_history::ClientStep;
 use locklab_i18n::tr;
 use toml_edit::{Array, DocumentMut, Item};
 
 use crate::config::{spelling, words};
 use crate::parse::table_of_key;
 use crate::stated::{client_names, elements};
-use crate::{FaultType, SetError};
+use crate::{FaultType, SetError, main_work};
 
 /// Returns the full keys with their values. The key of a lock parameter, and any other key, stands for itself.
 pub(crate) fn expand(document: &DocumentMut, key: &str, value: &str) -> Result<Vec<(String, String)>, SetError> {
@@ -85,24 +85,17 @@ fn work(client: &Item, name: &str, value: &str) -> Option<(String, String)> {
     let Some(mut steps) = listed_steps(client) else {
         return Some((format!("{name}.work"), value.to_owned()));
     };
-    let main = main_work(&Vec::from_iter(steps.iter().map(|step| step.as_str().unwrap_or_default())))?;
+    let (main, _) = main_work(&Vec::from_iter(steps.iter().map(|step| outline(step.as_str().unwrap_or_default()))))?;
     steps.replace(main, value.trim_matches('"'));
     steps.decor_mut().clear();
     Some((format!("{name}.steps"), steps.to_string()))
 }
 
-/// Returns the index of the longest duration. One between two actions, or with a lock held, beats any other, which may
-/// be idle time: in `5s, lock, 2s` it is `2s`.
-fn main_work(steps: &[&str]) -> Option<usize> {
-    let duration = |step: &str| step.parse::<Span>().ok();
-    let has_action = |steps: &[&str]| steps.iter().any(|step| duration(step).is_none());
-    let count = |steps: &[&str], verb: &str| {
-        steps.iter().filter_map(|step| step.split_whitespace().next()).filter(|it| spelling(it, [verb]) == verb).count()
-    };
-    let ranked = steps.iter().enumerate().filter_map(|(index, step)| {
-        let (before, after) = steps.split_at(index);
-        let is_active = (has_action(before) && has_action(after)) || count(before, "lock") > count(before, "unlock");
-        Some((is_active, duration(step)?, index))
-    });
-    ranked.max().map(|(.., index)| index)
+/// Reads as much of a step as [`main_work`] needs, because the file need not be valid. Any other action is a call.
+fn outline(step: &str) -> ClientStep {
+    match spelling(step.split_whitespace().next().unwrap_or_default(), ["lock", "unlock"]) {
+        "lock" => ClientStep::lock(0),
+        "unlock" => ClientStep::unlock(0),
+        _ => step.parse().map_or(ClientStep::CALL, ClientStep::Work),
+    }
 }
