@@ -48,3 +48,13 @@ fn lesson_errors_include_the_line_number() {
 fn an_empty_scenario_at_the_end_is_reported_at_its_fence() {
     assert_eq!(Lesson::parse("# A title\n\n```toml mine.toml").expect_err("invalid lesson").line, 3);
 }
+
+#[test]
+fn an_error_is_reported_at_its_cause() {
+    let error = |text: &str| Lesson::parse(text).expect_err("invalid lesson").to_string();
+    let scenario = "```toml mine.toml\ntitle = 'x'\nlock.kind = 'v4'\n[[client]]\nname = 'A'\nwork = '8s'\n```\n";
+    let lesson = include_str!("lesson.md").replacen("crash/holder-crash", "mine.toml", 1);
+    assert!(error(&format!("{}{lesson}", scenario.replace("work", "wrok"))).starts_with("line 6: unknown key"));
+    let unclosed = lesson.replacen("setnx-del\n```", "setnx-del", 1);
+    assert_eq!(error(&format!("{unclosed}\n{scenario}")), "line 23: this code block is not closed");
+}

@@ -33,6 +33,9 @@ pub struct Diagnostic {
     pub hint: Option<Text>,
     /// The names that are valid at this location, for editor completion.
     pub names: Vec<String>,
+    /// Whether it reports a missing key, which may only be misspelled.
+    #[serde(skip)]
+    pub(crate) is_omission: bool,
 }
 
 /// The errors in a file, in source order. Never empty.
@@ -47,6 +50,11 @@ pub struct FileErrors {
 }
 
 impl FileErrors {
+    /// Returns the error to show where there is room for only one: `wrok` is unknown, and not `work` is missing.
+    pub fn main(&self) -> &Diagnostic {
+        self.diagnostics.iter().min_by_key(|diagnostic| diagnostic.is_omission).expect("there is an error")
+    }
+
     /// Renders the errors in the style of rustc, without color or a trailing newline.
     pub fn render(&self, language: Language) -> String {
         self.render_with(&Renderer::plain(), language)
@@ -139,6 +147,13 @@ impl<'t> Diagnostics<'t> {
         &mut self.entries.last_mut().expect("just pushed").1
     }
 
+    /// Adds the error that the table at a byte range lacks `key`.
+    pub(crate) fn add_missing(&mut self, at: Range<usize>, key: &str) -> &mut Diagnostic {
+        let diagnostic = self.add(at, tr!("missing `{key}`", key));
+        diagnostic.is_omission = true;
+        diagnostic
+    }
+
     /// Adds each problem at a byte range. Returns whether there was any.
     pub(crate) fn report(&mut self, at: &Range<usize>, problems: impl IntoIterator<Item = Problem>) -> bool {
         let mut found = false;
@@ -200,6 +215,7 @@ impl<'t> Diagnostics<'t> {
             allowed: None,
             hint: None,
             names: Vec::new(),
+            is_omission: false,
         }
     }
 }

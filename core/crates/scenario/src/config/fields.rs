@@ -115,7 +115,7 @@ impl<'t> Fields<'t> {
 
     /// Reports a missing key.
     pub(crate) fn report_missing(&self, key: &str, example: &str, diagnostics: &mut Diagnostics) {
-        diagnostics.add(self.at.clone(), tr!("missing `{key}`", key)).hint(tr!("for example: `{example}`", example));
+        diagnostics.add_missing(self.at.clone(), key).hint(tr!("for example: `{example}`", example));
     }
 
     /// Reads a string.

@@ -302,7 +302,7 @@ fn lock(root: &Fields, resources: &[ResourceSettings], diagnostics: &mut Diagnos
 }
 
 fn report_missing_table(key: &str, diagnostics: &mut Diagnostics) {
-    diagnostics.add(0..0, tr!("missing `{key}`", key)).hint(tr!("locklab init scenario writes a complete example"));
+    diagnostics.add_missing(0..0, key).hint(tr!("locklab init scenario writes a complete example"));
 }
 
 fn clients(

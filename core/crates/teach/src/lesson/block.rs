@@ -64,7 +64,7 @@ impl<'t> Block<'t> {
     }
 }
 
-/// Fails on a link definition, which Markdown hides, and on a comment that would be shown as text.
+/// Fails on a link definition, which Markdown hides, a comment that would be shown as text, or an open code block.
 pub(super) fn blocks(text: &str) -> Result<Vec<Block<'_>>, LessonError> {
     let error_at = |offset: usize, message| LessonError::new(text[..offset].matches('\n').count() + 1, message);
     let parser = Parser::new(text);
@@ -78,6 +78,10 @@ pub(super) fn blocks(text: &str) -> Result<Vec<Block<'_>>, LessonError> {
             Event::Start(tag) if range.start >= previous.end && !matches!(tag, Tag::List(_)) => {
                 line += text[previous.start..range.start].matches('\n').count();
                 let source = text[range.clone()].trim();
+                if matches!(tag, Tag::CodeBlock(CodeBlockKind::Fenced(_))) && !is_closed(source) {
+                    let message = tr!("this code block is not closed");
+                    return Err(LessonError { line, message, hint: Some(tr!("end it with a line that has only ```")) });
+                }
                 blocks.push(Block { kind: kind(&tag, source), line, source });
                 previous = range;
             }
@@ -94,6 +98,14 @@ pub(super) fn blocks(text: &str) -> Result<Vec<Block<'_>>, LessonError> {
         }
     }
     Ok(blocks)
+}
+
+/// Returns whether the next fence in a code block ends it. Markdown takes one that opens another block for code.
+fn is_closed(source: &str) -> bool {
+    let is_mark = |letter: char| letter == '`' || letter == '~';
+    let fence = &source[..source.len() - source.trim_start_matches(is_mark).len()];
+    let next = source.lines().skip(1).map(str::trim).find(|line| line.starts_with(fence));
+    next.is_some_and(|line| line.chars().all(is_mark))
 }
 
 fn kind(tag: &Tag<'_>, source: &str) -> BlockKind {

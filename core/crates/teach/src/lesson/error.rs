@@ -31,9 +31,9 @@ impl LessonError {
     pub fn of_run(line: usize, error: Error) -> LessonError {
         match error {
             Error::Invalid { message, hint } | Error::Server { message, hint } => LessonError { line, message, hint },
-            Error::File(mut errors) => {
-                let first = errors.diagnostics.swap_remove(0);
-                LessonError { line, message: first.message, hint: first.hint.or(first.allowed) }
+            Error::File(errors) => {
+                let main = errors.main().clone();
+                LessonError { line, message: main.message, hint: main.hint.or(main.allowed) }
             }
         }
     }

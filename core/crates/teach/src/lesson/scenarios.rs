@@ -19,9 +19,7 @@ impl Scenarios {
         for block in &*blocks {
             let BlockKind::Scenario(name) = &block.kind else { continue };
             if let Err(errors) = Scenario::parse(name, block.code()) {
-                // A block that is never closed can end with its opening fence.
-                let line = block.last_line().min(block.line + errors.diagnostics[0].line);
-                return Err(LessonError::of_run(line, errors.into()));
+                return Err(LessonError::of_run(block.line + errors.main().line, errors.into()));
             }
             let source = ScenarioSource::new(name.trim_end_matches(".toml"), block.code());
             if scenarios.insert(name.clone(), source).is_some() {
