@@ -79,6 +79,7 @@ fn a_run_that_ends_before_its_fault_has_no_verdict_but_a_true_axis() {
 fn a_rejection_by_tokens_without_an_order_is_not_credited() {
     let report = locklab(&["run", "gc-pause", "--lock", "v4,v5", "--set", "guard=fencing"]).stdout;
     assert!(report.contains("stayed intact") && !report.contains("store rejected"), "{report}");
+    assert!(report.contains("! No damage") && !report.contains("by luck"), "{report}");
 }
 
 #[test]

@@ -98,14 +98,18 @@ impl Report {
             })
     }
 
-    /// Returns whether the [data survived](Report::data_survived) by design, and not by luck: the store rejected every
+    /// Returns whether the [data survived](Report::data_survived) by design: the store rejected every
     /// stale write, or got only conditional updates.
-    pub fn is_guarded(&self) -> bool {
-        // With tokens that are out of order, it is luck that the guard rejected the right write.
-        let has_rejected_all = self.metrics.rejected_writes > 0
-            && self.metrics.stale_writes == 0
-            && !self.verdict(Property::FencingMonotonic).is_violated();
+    pub fn is_guarded(&self, header: &Header) -> bool {
+        let has_rejected_all =
+            self.metrics.rejected_writes > 0 && self.metrics.stale_writes == 0 && !self.relies_on_bad_tokens(header);
         self.data_survived && (has_rejected_all || self.only_conditional_updates)
+    }
+
+    /// Returns whether a guard goes by tokens that are out of order. They do not matter to a version check.
+    pub(super) fn relies_on_bad_tokens(&self, header: &Header) -> bool {
+        self.verdict(Property::FencingMonotonic).is_violated()
+            && header.resources.iter().any(|resource| resource.guard.stores_tokens())
     }
 
     /// Computes [`Report::run_verdict`] from the other fields.

@@ -15,7 +15,7 @@ pub fn explain(trace: &Trace, report: &Report) -> Option<Statement> {
     if !has_lock_failed && trace.faults(0..NEVER).next().is_none() {
         return None;
     }
-    let check = rejected_write(trace).filter(|_| report.is_guarded()).or_else(|| ignored_repeat(trace));
+    let check = rejected_write(trace).filter(|_| report.is_guarded(trace.header)).or_else(|| ignored_repeat(trace));
     if check.is_some() || has_lock_failed {
         return check;
     }

@@ -6,6 +6,7 @@
 use locklab_checker::{Headline, Property, RunVerdict, Verdict};
 use locklab_explain::RootCause;
 use locklab_i18n::{Language, Text, tr};
+use locklab_view::ResultMark;
 use locklab_view::RowDetail;
 use locklab_view::document::{Document, Inline, Table, TextTone};
 
@@ -17,7 +18,7 @@ impl RunResult {
     /// Returns what happened in one line, and its tone.
     pub fn headline(&self) -> (Text, TextTone) {
         let Some(run) = self.checked() else { return (tr!("Not applicable"), TextTone::Muted) };
-        (run.report.headline(&run.history).text(), run.report.run_verdict.into())
+        first_line(&run.report.headline(&run.history))
     }
 
     /// Returns the report's first line: the headline, and whether it contradicts the expectation.
@@ -38,7 +39,7 @@ impl RunResult {
     pub fn write(&self, doc: &mut Document, replay_flags: &str) {
         // A headline takes a pass over the whole history.
         let headline = self.checked().map(|run| (run, run.report.headline(&run.history)));
-        let line = headline.as_ref().map(|(_, headline)| (headline.text(), headline.verdict.into()));
+        let line = headline.as_ref().map(|(_, headline)| first_line(headline));
         let conclusion = self.with_expectation(line.unwrap_or_else(|| self.headline()));
         doc.title(conclusion.clone());
         doc.paragraph(headline.and_then(|(run, headline)| run.second_line(headline)).unwrap_or_default());
@@ -227,6 +228,10 @@ fn write_what_was_real(doc: &mut Document, runs: &[&CheckedRun]) {
     notes.into_iter().for_each(|note| doc.paragraph(note));
 }
 
+fn first_line(headline: &Headline) -> (Text, TextTone) {
+    (headline.text(), ResultMark::from(headline).tone())
+}
+
 /// Adds what the verdict relies on or leaves open, and how it differs from the expectation.
 fn write_caveats(doc: &mut Document, run: &CheckedRun) {
     let warning = |label: Text| TextTone::Warning.text(label);
@@ -262,7 +267,7 @@ fn write_properties(doc: &mut Document, run: &CheckedRun) {
         coverage: &run.coverage(),
     };
     verdicts.write(doc);
-    if run.report.passes() && run.report.data_survived && !run.report.is_guarded() {
+    if run.report.passes() && run.report.data_survived && !run.report.is_guarded(&run.history.header) {
         doc.field(tr!("Data"), Text::join_clauses(run.report.protection(&run.history)));
     }
     doc.field(tr!("Guard"), run.implied_guard_note().or_else(|| run.unchecked_tokens_note()).unwrap_or_default());

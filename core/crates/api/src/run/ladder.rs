@@ -13,7 +13,7 @@ use super::{RunResult, RunStatus};
 impl RunResult {
     /// Returns the symbol for the result.
     pub fn mark(&self) -> ResultMark {
-        self.verdict().map_or(ResultMark::Unknown, ResultMark::from)
+        self.checked().map_or(ResultMark::Unknown, |run| ResultMark::from(&run.report.headline(&run.history)))
     }
 
     /// Returns the name of the run's row in a ladder.

@@ -26,9 +26,15 @@ pub(super) fn describe(report: &Report, history: &History, costs: &Costs) -> Opt
     })
 }
 
-/// Describes the first update that a pass has accepted from a client outside the lock, if the lock was meant for it:
-/// the client went on after a failed acquire, or nothing else protects a cell that others update too.
+/// Describes the [unlocked write](unlocked_writer) of a pass.
 pub(super) fn unlocked_write(report: &Report, history: &History) -> Option<Text> {
+    let name = history.header.client_name(unlocked_writer(report, history)?);
+    Some(tr!("{name} wrote without the lock, but {rescue}", name, rescue = rescue(report, history)))
+}
+
+/// Returns the first client whose update a pass has accepted outside the lock, if the lock was meant for it: the client
+/// went on after a failed acquire, or nothing else protects a cell that others update too.
+pub(super) fn unlocked_writer(report: &Report, history: &History) -> Option<ClientId> {
     let (header, mut locked_out) = (&history.header, Vec::new());
     let client = history.events.iter().find_map(|event| match &event.kind {
         EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::AcquireFailed { .. }, .. } } => {
@@ -44,26 +50,37 @@ pub(super) fn unlocked_write(report: &Report, history: &History) -> Option<Text>
         }
         _ => None,
     })?;
-    let (name, rescue) = (header.client_name(client), rescue(report, history));
-    (report.passes() && header.guarantees.exclusion)
-        .then(|| tr!("{name} wrote without the lock, but {rescue}", name, rescue))
+    (report.passes() && header.guarantees.exclusion).then_some(client)
 }
 
 /// Says what kept the data intact although the lock did not.
 pub(super) fn rescue(report: &Report, history: &History) -> Text {
+    safeguard(report, history).unwrap_or_else(|| match rejection(report, history) {
+        Some(_) => tr!("the data stayed intact only because an unordered token happened to fail the check"),
+        None => tr!("the data stayed intact by luck"),
+    })
+}
+
+/// Describes what kept the data intact, unless that was luck.
+pub(super) fn safeguard(report: &Report, history: &History) -> Option<Text> {
     let header = &history.header;
-    let by_design = report.is_guarded().then(|| rejection(report, history).or_else(|| report.conditional_updates()));
+    let by_design =
+        report.is_guarded(header).then(|| rejection(report, history).or_else(|| report.conditional_updates()));
     let refusal = || {
         history.events.iter().find_map(|event| match &event.kind {
             EventKind::Effect(effect) => describe_effect(effect, header),
             _ => None,
         })
     };
-    by_design.flatten().or_else(refusal).or_else(|| ended_session(report, history)).unwrap_or_else(|| match () {
-        () if header.is_all_repeatable() => tr!("the work may be repeated"),
-        () if header.has_only_scheduled_work() => tr!("no other run overlapped it"),
-        () if checks_every_update(report, header) => tr!("the store checked every update"),
-        () => tr!("the data stayed intact by luck"),
+    by_design.flatten().or_else(refusal).or_else(|| ended_session(report, history)).or_else(|| match () {
+        () if header.is_all_repeatable() => Some(tr!("the work may be repeated")),
+        () if header.has_only_scheduled_work() => Some(tr!("no other run overlapped it")),
+        () if checks_every_update(report, header) => Some(tr!("the store checked every update")),
+        () if report.violated().eq([Property::NoLeak]) && unlocked_writer(report, history).is_none() => {
+            Some(tr!("no two clients held it at once"))
+        }
+        // With tokens that are out of order, the guard could as well have rejected the wrong write.
+        () => rejection(report, history).filter(|_| !report.relies_on_bad_tokens(header)),
     })
 }
 
@@ -86,10 +103,9 @@ fn ended_session(report: &Report, history: &History) -> Option<Text> {
 
 /// Returns whether no update relies on the lock. A check does not keep two clients from both doing one operation.
 fn checks_every_update(report: &Report, header: &Header) -> bool {
-    let has_sound_tokens = !report.verdict(Property::FencingMonotonic).is_violated();
     let is_shared = report.accounting.operations.iter().any(|operation| operation.clients.len() > 1);
     let mut effects = header.clients.iter().flat_map(|client| &client.effects).peekable();
-    has_sound_tokens
+    !report.relies_on_bad_tokens(header)
         && effects.peek().is_some()
         && !Property::NoOverlap.applies_to(header)
         && effects.all(|effect| match effect.step.cell.map(|cell| header.resource_of(cell)) {

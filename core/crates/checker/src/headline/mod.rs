@@ -22,6 +22,8 @@ use crate::{Costs, Property, Report, RunVerdict, Verdict, Violation};
 pub struct Headline {
     /// The verdict, whose label begins the line.
     pub verdict: RunVerdict,
+    /// Whether the run passes only by luck: the lock did not protect the data, and nothing else did.
+    pub is_lucky: bool,
     /// The first fact, as a clause such as "B's deposit was lost".
     pub event: Option<Text>,
     /// The further facts, as whole sentences.
@@ -66,15 +68,24 @@ impl Report {
         let event = findings.next().or_else(|| facts.next());
         let findings = findings.map(|clause| tr!("Also, {clause}.", clause));
         let notes = findings.chain(facts.map(|clause| sentence(&clause, &history.header))).collect();
-        Headline { verdict: self.run_verdict, event, notes, holder_note }
+        Headline { verdict: self.run_verdict, is_lucky: self.is_lucky(history), event, notes, holder_note }
+    }
+
+    fn is_lucky(&self, history: &History) -> bool {
+        let header = &history.header;
+        let needs_rescue = || match self.violated_in_order(header).into_iter().find(|it| !is_excused(*it, header)) {
+            Some(property) => !only_delays(property),
+            None => self.violations.is_empty() && defense::unlocked_writer(self, history).is_some(),
+        };
+        self.passes() && needs_rescue() && defense::safeguard(self, history).is_none()
     }
 
     /// Returns the worst violation for each verdict that fits the run, and the reasons to doubt it, worst first.
     fn findings(&self, history: &History) -> Vec<Text> {
         let header = &history.header;
         let mut worst = BTreeMap::new();
-        let is_excused = |property: &Property| *property == Property::NoWastedWork && header.wastes_only_with_faults;
-        let (waste, violated): (Vec<_>, Vec<_>) = self.violated_in_order(header).into_iter().partition(is_excused);
+        let (waste, violated): (Vec<_>, Vec<_>) =
+            self.violated_in_order(header).into_iter().partition(|it| is_excused(*it, header));
         for property in violated {
             worst.entry(self.verdict_of(property, header).expect("it is violated")).or_insert(property);
         }
@@ -84,10 +95,10 @@ impl Report {
         }
         let describe = |(verdict, property)| {
             let failure = self.describe(property, history)?;
-            // A lock that keeps clients out, or in the wrong order, never endangered the data.
-            let only_delays = matches!(property, Property::Progress | Property::Available | Property::Fairness);
             Some(match verdict {
-                RunVerdict::NoDamage if only_delays => (verdict, tr!("{failure}; the data is right", failure)),
+                RunVerdict::NoDamage if only_delays(property) => {
+                    (verdict, tr!("{failure}; the data is right", failure))
+                }
                 RunVerdict::NoDamage => {
                     (verdict, tr!("{failure}, but {rescue}", failure, rescue = defense::rescue(self, history)))
                 }
@@ -146,6 +157,15 @@ impl Costs {
         let (time, client) = self.near_miss?;
         Some(tr!("{name}'s lease had only {time} left", name = header.client_name(client), time))
     }
+}
+
+fn is_excused(property: Property, header: &Header) -> bool {
+    property == Property::NoWastedWork && header.wastes_only_with_faults
+}
+
+/// A lock that keeps clients out, or in the wrong order, never endangered the data.
+fn only_delays(property: Property) -> bool {
+    matches!(property, Property::Progress | Property::Available | Property::Fairness)
 }
 
 /// Makes a sentence of a clause. A name keeps its case.

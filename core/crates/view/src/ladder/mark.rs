@@ -1,6 +1,6 @@
 //! The symbol and the color of a verdict.
 
-use locklab_checker::RunVerdict;
+use locklab_checker::{Headline, RunVerdict};
 
 use crate::document::TextTone;
 
@@ -9,7 +9,7 @@ use crate::document::TextTone;
 pub enum ResultMark {
     /// There was no damage.
     Passed,
-    /// The lock failed, and the run shows nothing about the data.
+    /// The lock failed, and the data is intact by luck, or the run shows nothing about it.
     Risky,
     /// The run was not judged.
     Unknown,
@@ -17,6 +17,14 @@ pub enum ResultMark {
     Failed,
 }
 
+/// The mark of one run, which goes with the words of its headline.
+impl From<&Headline> for ResultMark {
+    fn from(headline: &Headline) -> ResultMark {
+        if headline.is_lucky { ResultMark::Risky } else { headline.verdict.into() }
+    }
+}
+
+/// The mark of a search, or of several runs.
 impl From<RunVerdict> for ResultMark {
     fn from(verdict: RunVerdict) -> ResultMark {
         match verdict {

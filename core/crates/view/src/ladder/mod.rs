@@ -59,10 +59,11 @@ impl LadderRow {
     /// Creates the row of a checked run.
     pub fn new(name: Text, history: &History, report: &Report) -> LadderRow {
         let scene = crate::scene(history, Highlight::from_report(report, &history.header));
+        let headline = report.headline(history);
         LadderRow {
             name,
-            mark: report.run_verdict.into(),
-            outcome: report.headline(history).text(),
+            mark: ResultMark::from(&headline),
+            outcome: headline.text(),
             longest_wait: report.metrics.longest_wait,
             clients: history.header.clients.iter().map(|client| client.name.clone()).collect(),
             strip: strip::segments(&scene),
