@@ -49,7 +49,7 @@ fn enter(state: &State, key: &str, value: &str) -> State {
     edit(state, FormEdit::Answer(answer))
 }
 
-fn question(state: &State, key: &str) -> Option<Question> {
+pub fn question(state: &State, key: &str) -> Option<Question> {
     questions(state).into_iter().find(|it| it.answer.key() == key)
 }
 

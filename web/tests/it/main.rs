@@ -28,6 +28,7 @@ mod slides;
 mod stored;
 mod story;
 mod story_geometry;
+mod typing;
 mod view;
 mod viewport;
 mod work;

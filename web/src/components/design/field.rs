@@ -17,18 +17,9 @@ pub fn fields(questions: Vec<Question>, language: Language, edit: &OnEdit<FormEd
     questions.into_iter().map(|question| field(question, language, edit)).collect()
 }
 
-/// Returns the duration in the field that has changed. A number alone means seconds.
-pub fn typed_duration(event: Event) -> String {
-    let typed = typed_word(event);
-    let is_number = |part: &str| {
-        part.starts_with(|it: char| it.is_ascii_digit()) && part.chars().all(|it| it.is_ascii_digit() || it == '.')
-    };
-    Vec::from_iter(typed.split("..").map(|part| if is_number(part) { format!("{part}s") } else { part.to_owned() }))
-        .join("..")
-}
-
-fn typed_word(event: Event) -> String {
-    input::value(&event).unwrap_or_default().replace(' ', "")
+/// Returns the text of the field that has changed.
+pub fn typed(event: Event) -> String {
+    input::value(&event).unwrap_or_default()
 }
 
 fn field(question: Question, language: Language, edit: &OnEdit<FormEdit>) -> Html {
@@ -36,10 +27,9 @@ fn field(question: Question, language: Language, edit: &OnEdit<FormEdit>) -> Htm
     let (key, label, value) = (answer.key(), label.in_language(language), answer.value());
     let on_value = edit.reform(move |value: String| question.parse(&value).map(FormEdit::Answer));
     let control = match input {
-        Input::Duration(_) | Input::Range(_) => {
-            html! { <TextField name={key} {value} onchange={on_value.reform(typed_duration)} /> }
+        Input::Duration(_) | Input::Range(_) | Input::Name(_) => {
+            html! { <TextField name={key} {value} onchange={on_value.reform(typed)} /> }
         }
-        Input::Name(_) => html! { <TextField name={key} {value} onchange={on_value.reform(typed_word)} /> },
         Input::Choice(choices) => html! {
             <Select name={key} {label} value={value.clone()} on_select={on_value}>
                 for (choice, name) in &choices {

@@ -6,7 +6,7 @@ use locklab_core::scenario::{ClientSettings, Scenario, step_names};
 use locklab_core::tr;
 use yew::{Callback, Html, MouseEvent, html};
 
-use super::field::{OnEdit, TextField, typed_duration};
+use super::field::{OnEdit, TextField, typed};
 use crate::browser::dom;
 use crate::components::select::Select;
 use crate::messages::messages;
@@ -57,7 +57,7 @@ fn row(
         let title = tr!("Exchange {first} and {second}", first = labels[place], second);
         button("swap-steps", "⇅", &title, language, edit.reform(move |_| Ok(StepEdit::Swap(place))))
     });
-    let set_work = edit.reform(move |event| Ok(StepEdit::SetWork(place, parse_duration(&typed_duration(event))?)));
+    let set_work = edit.reform(move |event| Ok(StepEdit::SetWork(place, parse_duration(&typed(event))?)));
     html! {
         <li>
             <span>{ label.clone() }</span>

@@ -7,11 +7,10 @@ use locklab_core::api::Error;
 use locklab_core::lock_review::{ReviewReport, ReviewRequest, ReviewedLock};
 use locklab_core::locks::{self, Implementation};
 use locklab_core::scenario::Scenario;
-use locklab_core::time::Span;
 
 use crate::state::shared::messages;
 use crate::state::shared::view::{MAX_LINKED_BYTES, escape};
-use crate::state::{Document, JobStatus, LoadedRun, State, View, Work};
+use crate::state::{Document, JobStatus, LoadedRun, State, View, Work, parse_duration};
 use crate::worker::{JobProgress, JobRequest, WorkerMessage};
 
 /// The form and the result of a review.
@@ -166,7 +165,7 @@ impl ReviewState {
     fn request(&self) -> Result<ReviewRequest, Error> {
         let duration = |text: &str| match text.trim() {
             "" => Ok(None),
-            text => text.parse::<Span>().map(Some).map_err(|_| messages::invalid_duration(text)),
+            text => parse_duration(text).map(Some),
         };
         Ok(ReviewRequest {
             ttl: duration(&self.ttl)?,

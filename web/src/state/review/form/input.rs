@@ -28,6 +28,7 @@ impl Question {
     /// # Errors
     /// Fails if a field for a duration contains something else.
     pub fn parse(&self, value: &str) -> Result<Answer, Error> {
+        let value = value.trim();
         let unless_empty = Some(value).filter(|value| !value.is_empty());
         Ok(match &self.input {
             Input::Choice(choices) => {
@@ -42,12 +43,23 @@ impl Question {
     }
 }
 
-/// Parses the contents of a field for a duration.
+/// Parses the contents of a field for a duration. A number alone means seconds.
 pub fn parse_duration(value: &str) -> Result<Span, Error> {
-    value.parse().map_err(|_| invalid_duration(value))
+    parse_with_unit(value, "")
 }
 
+/// A number alone has the unit of the other end, as in `1..5ms`.
 fn parse_range(value: &str) -> Result<RangeInclusive<Span>, Error> {
     let (least, greatest) = value.split_once("..").unwrap_or((value, value));
-    Ok(parse_duration(least)?..=parse_duration(greatest)?)
+    Ok(parse_with_unit(least, unit_of(greatest))?..=parse_with_unit(greatest, unit_of(least))?)
+}
+
+fn parse_with_unit(value: &str, unit: &str) -> Result<Span, Error> {
+    let (value, unit) = (value.trim(), if unit.is_empty() { "s" } else { unit });
+    let is_number = value.chars().all(|it| it.is_ascii_digit() || it == '.');
+    format!("{value}{}", if is_number { unit } else { "" }).parse().map_err(|_| invalid_duration(value))
+}
+
+fn unit_of(value: &str) -> &str {
+    value.rsplit(|it: char| it.is_ascii_digit()).next().unwrap_or_default().trim()
 }

@@ -83,8 +83,12 @@ fn validated(text: String) -> Result<String, Error> {
     match Scenario::parse(UNNAMED, &text) {
         Ok(_) => Ok(text),
         Err(errors) => {
-            Err(Error::new(tr!("That change is not possible: {reason}", reason = errors.diagnostics[0].message))
-                .hint(tr!("Your design is unchanged.")))
+            let error = errors.main();
+            let hint = match &error.allowed {
+                Some(allowed) => tr!("Allowed: {allowed}. Your design is unchanged.", allowed),
+                None => tr!("Your design is unchanged."),
+            };
+            Err(Error::new(tr!("That change is not possible: {reason}", reason = error.message)).hint(hint))
         }
     }
 }
