@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use locklab_core::api::{Interim, Job};
-use locklab_core::design_review::{DesignJob, DesignReport, DesignSlide, Diagnosis};
+use locklab_core::design_review::{DesignJob, DesignReport, DesignSlide, Diagnosis, Verdict};
 use locklab_core::i18n::Text;
 use locklab_core::view::document::{Document, Embedding};
 use serde::{Deserialize, Serialize};
@@ -40,6 +40,9 @@ pub struct DesignPage {
     pub assumptions: Vec<(String, Text)>,
     /// The hints about the scenario, which stand beside the report.
     pub hints: Vec<Text>,
+    /// Whether the design is broken only with the faults in its file.
+    #[serde(default)]
+    pub is_broken_by_own_faults: bool,
 }
 
 impl DesignPage {
@@ -68,6 +71,7 @@ impl From<&DesignReport> for DesignPage {
             fixed: report.remedies.iter().map(|remedy| remedy.scenario.clone()).collect(),
             assumptions: assumptions.into_iter().collect(),
             hints: report.hints.clone(),
+            is_broken_by_own_faults: report.diagnosis.verdict == Verdict::Broken && !report.current().is_flawed,
             diagnosis: DiagnosisPage::from(report.diagnosis.clone()).article,
             article: Text::from_fn(|language| linked.html_article(language, &advice(language))),
             slides: report.slides().into_iter().map(SlidePage::from).collect(),

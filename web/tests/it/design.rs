@@ -137,3 +137,15 @@ fn a_saved_review_is_shown_only_if_it_is_intact_and_for_this_request_and_build()
         assert_eq!(key.decode(damaged), None);
     }
 }
+
+#[test]
+fn a_verdict_that_rests_on_the_example_fault_says_so() {
+    let says_so = |state: State| {
+        let messages = run_job(&JobRequest::Design(quick_request(&state)));
+        let html = render(messages.into_iter().fold(state, receive));
+        assert!(html.contains("Broken"));
+        html.contains("rests on the example fault")
+    };
+    assert!(says_so(filled_in("edit-value", &[])));
+    assert!(!says_so(filled_in("edit-value", &[("pause", "20s")])));
+}

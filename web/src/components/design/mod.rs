@@ -1,6 +1,7 @@
 //! The design review: a form, and beside it the report, whose wording comes from core.
 
 mod article;
+mod example;
 mod field;
 mod form;
 mod slides;
@@ -13,6 +14,7 @@ use locklab_core::scenario::Adaptation;
 use yew::{Callback, Html, MouseEvent, html};
 
 use self::article::article;
+use self::example::example_note;
 use self::form::Form;
 pub use self::slides::Slides;
 use self::slides::present_button;
@@ -75,6 +77,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                 if let Some(note) = Adaptation::note(&state.design_adaptations()) {
                     <p class="small adapted">{ note.in_language(language).to_owned() }</p>
                 }
+                { example_note(state) }
                 { body }
             </section>
         </main>
