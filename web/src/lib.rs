@@ -22,7 +22,7 @@ pub use state::{
     Program, Question, RedisSetup, ReviewAction, ReviewState, RunComparison, RunSource, Runner, RunnerAction, STORY,
     SavedReviewKey, SavedSession, SearchAction, SearchState, Selection, Showcase, ShownRun, Slide, SlideAction,
     SlideKind, Speed, Spent, Stage, State, StepEdit, Store, TRACK_LENGTH, Task, UndoHistory, Update, View, Viewport,
-    ViewportAction, Work, opening_axis_end, opening_slides, still_options, story,
+    ViewportAction, Work, mark_style, opening_axis_end, opening_slides, still_options, story,
 };
 pub use worker::MAX_STEPS;
 

@@ -15,7 +15,7 @@ use super::scoreboard::{scoreboard, show};
 use super::select::Select;
 use crate::browser::input;
 use crate::messages::messages;
-use crate::state::{Action, FaultPreset, LockPreset, Showcase, Slide, still_options};
+use crate::state::{Action, FaultPreset, LockPreset, Showcase, Slide, mark_style, still_options};
 
 /// Properties of [`FrontPicture`].
 #[derive(PartialEq, Properties)]
@@ -33,7 +33,7 @@ pub struct FrontPictureProperties {
 pub fn FrontPicture(FrontPictureProperties { language, showcase, dispatch }: &FrontPictureProperties) -> Html {
     let (language, messages, showcase) = (*language, messages(*language), *showcase);
     let (lock_preset, row) = (showcase.lock_preset(), showcase.row());
-    let (symbol, tone) = LockPreset::style(row.mark);
+    let (symbol, tone) = mark_style(row.mark);
     html! {
         <section class="front-top">
             <div class="showcase-top">

@@ -2,15 +2,14 @@
 //!
 //! The primary run is the one that the user opened. Compared runs repeat its scenario with other locks.
 
-use locklab_core::checker::{Property, RunVerdict};
+use locklab_core::checker::Property;
 use locklab_core::i18n::{Language, Localize};
-use locklab_core::view::ResultMark;
 use yew::{Callback, Html, classes, html};
 
 use super::chip::lock_name;
 use super::prose::with_code;
 use crate::messages::messages;
-use crate::state::{Action, LoadedRun, ShownRun};
+use crate::state::{Action, LoadedRun, ShownRun, mark_style};
 
 /// Renders the heading of one of several runs.
 pub fn outcome(loaded: &LoadedRun, is_primary: bool, language: Language, dispatch: &Callback<Action>) -> Html {
@@ -90,27 +89,17 @@ pub fn sum(run: &ShownRun, language: Language) -> Html {
     }
 }
 
-/// Returns the symbol and the CSS color class of a verdict.
-pub fn verdict_style(verdict: RunVerdict) -> (&'static str, Option<&'static str>) {
-    match verdict.into() {
-        ResultMark::Failed => ("✕", Some("verdict-error")),
-        ResultMark::Risky => ("!", Some("verdict-warning")),
-        ResultMark::Unknown => ("?", Some("verdict-warning")),
-        ResultMark::Passed => ("✓", Some("verdict-ok")),
-    }
-}
-
 /// Returns the CSS color class of a run's verdict.
 pub fn verdict_class(loaded: &LoadedRun) -> Option<&'static str> {
-    let (_, class) = verdict_style(loaded.run().ok()?.report.run_verdict);
-    class
+    let (_, class) = mark_style(loaded.run().ok()?.mark());
+    Some(class)
 }
 
 /// Returns a run's headline, prefixed with its symbol.
 pub fn headline(loaded: &LoadedRun, language: Language) -> String {
     match loaded.run() {
         Ok(run) => {
-            let (symbol, _) = verdict_style(run.report.run_verdict);
+            let (symbol, _) = mark_style(run.mark());
             format!("{symbol} {}", run.headline.verdict.title().in_language(language))
         }
         Err(_) => format!("– {}", messages(language).not_applicable),

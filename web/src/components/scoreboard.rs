@@ -6,13 +6,13 @@ use yew::{Callback, Html, html};
 
 use crate::browser::dom;
 use crate::messages::messages;
-use crate::state::{Action, FaultPreset, LockPreset, Showcase};
+use crate::state::{Action, FaultPreset, LockPreset, Showcase, mark_style};
 
 pub fn scoreboard(shown: Showcase, language: Language, dispatch: &Callback<Action>) -> Html {
     let messages = messages(language);
     let cell = |cell: Showcase| {
         let mark = cell.lock_preset().record[cell.fault_preset as usize];
-        let (symbol, class) = LockPreset::style(mark);
+        let (symbol, class) = mark_style(mark);
         html! {
             <td {class}>
                 <button type="button" data-cell={cell.cell()} data-route={cell.route()}

@@ -9,7 +9,7 @@ use super::front_picture::{FrontPicture, length_slider};
 use super::header::guide_url;
 use super::prose::inline_about;
 use crate::messages::messages;
-use crate::state::{Action, FaultPreset, LockPreset, Showcase, State};
+use crate::state::{Action, FaultPreset, LockPreset, Showcase, State, mark_style};
 
 /// The widths in pixels for which the strips are laid out. The style sheet shows one of the two.
 const WIDE: i64 = 700;
@@ -94,7 +94,7 @@ fn strips(ladder: &Ladder, language: Language) -> Vec<Html> {
 fn row(group: &[usize], run: &LadderRow, strip: Html, properties: &ShowcaseProperties) -> Html {
     let ShowcaseProperties { language, showcase, .. } = *properties;
     let lock_presets = group.iter().map(|index| LockPreset::ALL[*index]);
-    let (symbol, tone) = LockPreset::style(run.mark);
+    let (symbol, tone) = mark_style(run.mark);
     let repair = lock_presets
         .clone()
         .any(|lock_preset| lock_preset.lock == showcase.fault_preset.repaired_by())

@@ -43,11 +43,11 @@ pub use review::{
 };
 pub use shared::{
     Choice, Chosen, Document, DocumentAction, Documents, JobStatus, LOADED_RUN_ROUTE, LoadedRun, NotLoaded, Panel,
-    RunSource, Runner, RunnerAction, ShownRun, TokenKind, View, WORK_ROUTE, Work, tokenize, tokenize_lock,
+    RunSource, Runner, RunnerAction, ShownRun, TokenKind, View, WORK_ROUTE, Work, mark_style, tokenize, tokenize_lock,
 };
 pub use timeline::{
     Check, Drag, DragHandle, Edit, ImportAction, Item, MAX_FILE_BYTES, NewFault, PendingImport, PlacedFault,
-    RunComparison, SearchAction, SearchState, UndoHistory, fault_label, machine_name, main_work,
+    RunComparison, SearchAction, SearchState, UndoHistory, fault_label, machine_name,
 };
 
 use std::collections::BTreeSet;

@@ -9,7 +9,10 @@ use locklab_core::scenario::Scenario;
 use locklab_core::time::{Span, Time};
 use locklab_core::view::{Element, LaneOwner};
 use locklab_core::wire::ClientId;
-use locklab_web::{Action, Check, Chosen, DragHandle, Edit, Item, NewFault, PointerTarget, Selection, State};
+use locklab_web::{
+    Action, Answer, Check, Chosen, DesignAction, DragHandle, Edit, FormEdit, Item, NewFault, PointerTarget, Selection,
+    State,
+};
 
 use crate::{open, render, text_of, what_if, with_run};
 
@@ -276,4 +279,32 @@ fn random_gestures_give_no_error_hide_no_fault_and_can_be_undone() {
 fn the_handle_of_a_slow_third_party_is_on_the_lane_that_shows_it() {
     let state = open("timeline").apply(Action::SelectScenario("expiry/slow-api"));
     assert_eq!(state.loaded.placed_faults()[0].lane, LaneOwner::ThirdParty);
+}
+
+#[test]
+fn a_changed_example_loses_its_expectations_but_the_user_keeps_theirs() {
+    let example = open("timeline");
+    let own = example.apply(Action::EditText(example.editor_text().replace(", \"no-oversell\"", "")));
+    for edit in [Edit::Fix, Edit::AddClient] {
+        assert!(!example.apply(Action::Edit(edit)).loaded.text.contains("[expect"), "{edit:?}");
+    }
+    let answer = FormEdit::Answer(Answer::Ttl(crate::form::seconds(30)));
+    let reviewed = example.apply(Action::Design(DesignAction::ReviewRun));
+    assert!(!crate::form::edit(&reviewed, answer).design_file().text().contains("[expect"));
+    assert!(own.apply(Action::Edit(Edit::AddClient)).loaded.text.contains("[expect.token-lua]"));
+}
+
+#[test]
+fn every_control_means_the_same_work() {
+    let steps = |work: &str| format!("['20s', 'lock', 'read', '{work}', 'write', 'unlock', '30s', 'call']");
+    let with_work = |work: &str| crate::with_setting(&open("timeline"), &format!("A.steps={}", steps(work)));
+    let steps_of = |state: &State| state.loaded.as_run.clients[0].steps.clone();
+    let (state, wanted) = (with_work("2s"), steps_of(&with_work("17s")));
+    assert_eq!(steps_of(&crate::with_setting(&state, "work=17s")), wanted);
+    let state = state.apply(Action::Edit(Edit::Remove(Item::Fault(0))));
+    assert_eq!(steps_of(&what_if(&state, NewFault::SlowWork)), wanted);
+    let drag = Edit::Move(DragHandle::Work(A), Time(37_000_000));
+    assert_eq!(steps_of(&state.apply(Action::Edit(drag))), wanted);
+    let answer = FormEdit::Answer(Answer::Work(crate::form::seconds(17)));
+    assert_eq!(crate::form::edit(&state, answer).design_file().parse().unwrap().clients[0].steps, wanted);
 }

@@ -13,6 +13,7 @@ mod header;
 mod import;
 mod lessons;
 mod listing;
+mod marks;
 mod operations;
 mod own_lesson;
 mod pictures;

@@ -3,7 +3,7 @@ use locklab_core::api::compare::CompareReport;
 use locklab_core::compare::{CellVerdict, FailureMode};
 use locklab_core::i18n::Language;
 use locklab_core::view::{Ladder, LadderRow, ResultMark};
-use locklab_web::{Action, Deck, FaultPreset, LockPreset, Runner, STORY, Showcase, State};
+use locklab_web::{Action, Deck, FaultPreset, LockPreset, Runner, STORY, Showcase, State, mark_style};
 
 #[test]
 fn each_version_repairs_one_fault_and_equal_runs_share_a_row() {
@@ -14,7 +14,7 @@ fn each_version_repairs_one_fault_and_equal_runs_share_a_row() {
         for group in ladder.equal_runs() {
             let names = Vec::from_iter(group.iter().map(|index| LockPreset::ALL[*index].lock)).join(", ");
             let row = &ladder.rows[group[0]];
-            table += &format!("  {names} {} {}\n", LockPreset::style(row.mark).0, row.outcome.english());
+            table += &format!("  {names} {} {}\n", mark_style(row.mark).0, row.outcome.english());
         }
     }
     expect![[r#"

@@ -89,5 +89,5 @@ fn the_opening_sells_twice_exactly_if_b_reads_before_a_writes() {
         seen.push(verdict);
     }
     let counts = Vec::from_iter(seen.chunk_by(|left, right| left == right).map(|same| (same[0], same.len())));
-    expect![[r#"[("once", 8), ("once, by luck", 2), ("twice", 6)]"#]].assert_eq(&format!("{counts:?}"));
+    expect![[r#"[("once", 7), ("once, by luck", 3), ("twice", 6)]"#]].assert_eq(&format!("{counts:?}"));
 }

@@ -6,6 +6,7 @@ use locklab_core::api::ScenarioSource;
 use locklab_core::compare::Protection;
 use locklab_core::history::Guard;
 use locklab_core::i18n::Language;
+use locklab_core::scenario::Scenario;
 use locklab_core::time::{Span, Time};
 use locklab_web::{
     Action, Answer, Check, Chosen, DesignAction, DocumentAction, Documents, DragHandle, Edit, FormEdit, ImportAction,
@@ -125,11 +126,11 @@ fn play(seed: u8) {
                 && let Some(opposite) = opposite(&before, given)
             {
                 let back = tab.state.apply(answer(opposite));
-                assert_eq!(
-                    back.design_file().text(),
-                    before.design_file().text(),
-                    "seed {seed}, step {step}: {given:?}"
-                );
+                // An example's expectations go with its first change.
+                let design = |state: &State| {
+                    Scenario { expectations: Vec::new(), ..state.design_file().parse().unwrap() }.to_toml()
+                };
+                assert_eq!(design(&back), design(&before), "seed {seed}, step {step}: {given:?}");
             }
             if before.view == View::Design
                 && matches!(&action, Action::Navigate(link) if link.starts_with("L1") && !link.contains('&'))

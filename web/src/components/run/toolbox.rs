@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use locklab_core::i18n::{Language, Localize, Text};
-use locklab_core::scenario::{ClientSettings, FaultTime, ResourceSettings};
+use locklab_core::scenario::{ClientSettings, FaultTime, ResourceSettings, main_work};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
 use yew::{Callback, Html, Properties, component, html};
@@ -15,7 +15,7 @@ use crate::components::select::Select;
 use crate::components::timeline::removal;
 use crate::messages::messages;
 use crate::state::{
-    Action, Chosen, DragHandle, Edit, Item, LoadedRun, NewFault, State, View, fault_label, machine_name, main_work,
+    Action, Chosen, DragHandle, Edit, Item, LoadedRun, NewFault, State, View, fault_label, machine_name,
 };
 
 /// The number of small steps by which a button moves something.

@@ -4,13 +4,14 @@ use std::rc::Rc;
 
 use locklab_core::checker::{Property, RunVerdict, Verdict};
 use locklab_core::i18n::{Language, Localize, Text};
+use locklab_core::scenario::main_work;
 use locklab_core::tr;
 use yew::{Callback, Html, Properties, classes, component, html};
 
-use crate::components::outcome::{Detail, property_row, sum, summary, verdict_style};
+use crate::components::outcome::{Detail, property_row, sum, summary, verdict_class};
 use crate::components::prose::{coverage, with_names};
 use crate::messages::messages;
-use crate::state::{Action, Edit, LoadedRun, NewFault, SearchAction, ShownRun, State, main_work};
+use crate::state::{Action, Edit, LoadedRun, NewFault, SearchAction, ShownRun, State, mark_style};
 
 /// Renders the verdict, its cause and one button: for the fix, or for a search. A search speaks here too.
 pub fn verdict_line(state: &State, dispatch: &Callback<Action>) -> Html {
@@ -37,9 +38,9 @@ pub fn verdict_line(state: &State, dispatch: &Callback<Action>) -> Html {
     let sentences = why.into_iter().chain(tokens).filter(|_| survived.is_none());
     let cause = sentences.map(|text| text.localize(language)).reduce(|first, second| format!("{first} {second}"));
     let detail = if cause.is_some() { Detail::Headline } else { Detail::Notes };
-    let (verdict, title, facts) = match survived {
+    let (mark, title, facts) = match survived {
         Some((faults, verdict)) => (
-            verdict,
+            verdict.into(),
             if verdict == RunVerdict::NoDamage {
                 tr!("No test failed")
             } else {
@@ -47,9 +48,9 @@ pub fn verdict_line(state: &State, dispatch: &Callback<Action>) -> Html {
             },
             tr!("Tried one at a time: {faults}.", faults).localize(language),
         ),
-        None => (run.report.run_verdict, run.headline.verdict.title(), summary(loaded, detail, language)),
+        None => (run.mark(), run.headline.verdict.title(), summary(loaded, detail, language)),
     };
-    let (symbol, color) = verdict_style(verdict);
+    let (symbol, color) = mark_style(mark);
     let names = Vec::from_iter(run.history.header.clients.iter().map(|client| &*client.name));
     html! {
         <div class={classes!("verdict", color)}>
@@ -90,7 +91,7 @@ pub fn PropertyList(properties: &PropertyListProperties) -> Html {
     let messages = messages(*language);
     let row = |label, class, verdict| property_row(label, class, &run.report.properties_with(&verdict), *language);
     html! {
-        <section class={classes!("card", "properties", verdict_style(run.report.run_verdict).1)}>
+        <section class={classes!("card", "properties", verdict_class(loaded))}>
             { sum(run, *language) }
             { violations(run, *language) }
             if let Some(unchecked) = run.report.unchecked(&run.history.header) {

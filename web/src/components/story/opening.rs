@@ -1,7 +1,6 @@
 //! The first screen: one run, with a slider for the length of its pause. Each position of the slider is a frame.
 
 use locklab_core::checker::Property;
-use locklab_core::history::{EventKind, GrantEnd, GrantEvent};
 use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::teach::lesson::Story;
 use locklab_core::time::Span;
@@ -52,14 +51,9 @@ pub fn view(story: &Story, language: Language) -> Html {
 }
 
 fn outcome(run: &ShownRun) -> Text {
-    let is_sale = |kind: &EventKind| matches!(kind, EventKind::Effect(effect) if effect.access.is_update());
-    let is_expiry = |kind: &EventKind| {
-        matches!(kind, EventKind::Grant { event: GrantEvent::Ended { reason: GrantEnd::Expired, .. }, .. })
-    };
-    let mut before_sale = run.history.events.iter().map(|event| &event.kind).take_while(|kind| !is_sale(kind));
     if run.report.verdict(Property::NoOversell).is_violated() {
         tr!("**Sold twice.** The lock expires and **B** gets in. **A** wakes up, and sells the same item.")
-    } else if before_sale.any(is_expiry) {
+    } else if run.headline.is_lucky {
         tr!("**Sold once, by luck.** The lock expires, but **A** sells before **B** reads the stock.")
     } else {
         tr!("**Sold once.** **A** sells in time. **B** waits for the lock, and finds nothing left.")

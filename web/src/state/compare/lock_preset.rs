@@ -78,13 +78,4 @@ impl LockPreset {
             Failed => msg!("Oversold, or locked for ever"),
         }
     }
-
-    /// Returns the symbol and the CSS color class of a mark.
-    pub fn style(mark: ResultMark) -> (&'static str, &'static str) {
-        match mark {
-            Passed => ("✓", "verdict-ok"),
-            Risky | Unknown => ("!", "verdict-warning"),
-            Failed => ("✕", "verdict-error"),
-        }
-    }
 }

@@ -266,7 +266,7 @@ impl Showcase {
     }
 }
 
-/// Says what happened to the last item.
+/// Shortens the run's headline to what happened to the last item.
 fn outcome(report: &Report, row: &LadderRow) -> Text {
     match (row.mark, report.run_verdict) {
         (ResultMark::Passed, _) if row.longest_wait > TTL => {
@@ -274,7 +274,7 @@ fn outcome(report: &Report, row: &LadderRow) -> Text {
         }
         (_, RunVerdict::DataCorrupted) if report.verdict(Property::NoOversell).is_violated() => tr!("Oversold"),
         (_, RunVerdict::LockStuck) => tr!("Locked for ever"),
-        (ResultMark::Passed | ResultMark::Risky, _) => LockPreset::meaning(row.mark).text(),
+        (_, RunVerdict::NoDamage) => LockPreset::meaning(row.mark).text(),
         _ => row.outcome.clone(),
     }
 }

@@ -10,7 +10,7 @@ use locklab_core::tr;
 use locklab_core::view::ResultMark;
 use locklab_core::view::document::{Document, Embedding, Inline, TextTone};
 
-use super::LockPreset;
+use crate::state::mark_style;
 
 /// Returns the saved report, whose cells have a verdict, run counts and a replay code, but no other details.
 fn saved_comparison() -> CompareReport {
@@ -33,11 +33,16 @@ pub fn comparison_article(language: Language) -> String {
 /// Returns the scoreboard's mark for a cell, and its word if that says more.
 fn marked(cell: &CompareCell) -> Inline {
     let verdict = &cell.result.verdict;
-    let (mark, tone) = match verdict.has_wrong_data() || *verdict == CellVerdict::Stuck {
-        true => (ResultMark::Failed, TextTone::Error),
-        false => (ResultMark::Passed, TextTone::Success),
+    let mark = match verdict {
+        CellVerdict::Safe | CellVerdict::Unavailable | CellVerdict::Rejected => ResultMark::Passed,
+        CellVerdict::Corrupted | CellVerdict::HalfDone | CellVerdict::Stuck => ResultMark::Failed,
+        CellVerdict::Duplicate | CellVerdict::LockFailed => ResultMark::Risky,
+        CellVerdict::NotTested { .. } | CellVerdict::Unknown => ResultMark::Unknown,
+        CellVerdict::NotApplicable { .. } | CellVerdict::NotModelled { .. } => {
+            return TextTone::Muted.text(verdict.title());
+        }
     };
-    let (symbol, _) = LockPreset::style(mark);
+    let (tone, (symbol, _)) = (mark.tone(), mark_style(mark));
     match verdict {
         CellVerdict::Safe => tone.text(symbol),
         _ => tone.text(tr!("{symbol} {word}", symbol, word = verdict.title())),

@@ -185,7 +185,9 @@ impl State {
 
     fn answer(mut self, answer: Answer) -> State {
         let (mut work, text) = (self.design_work(), self.design_file().text().into_owned());
-        let answers = match self.answers.of(&text).cloned().unwrap_or_else(|| Answers::new(text.clone())).and(answer) {
+        let first =
+            || Answers::new(Work::from_text(&work.spec.scenario.name, &text).without_expectations_of_example().text());
+        let answers = match self.answers.of(&text).cloned().unwrap_or_else(first).and(answer) {
             Ok(answers) => Rc::new(answers),
             Err(error) => return State { error: Some(error), ..self },
         };

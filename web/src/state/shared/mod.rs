@@ -2,6 +2,7 @@
 
 pub(super) mod choice;
 mod documents;
+mod example;
 mod highlight;
 mod highlight_lock;
 mod job;
@@ -18,7 +19,7 @@ pub use documents::{Document, DocumentAction, Documents};
 pub use highlight::{TokenKind, tokenize};
 pub use highlight_lock::tokenize_lock;
 pub use job::JobStatus;
-pub use run::{LoadedRun, ShownRun};
+pub use run::{LoadedRun, ShownRun, mark_style};
 pub use runner::{NotLoaded, Runner, RunnerAction};
 pub use source::RunSource;
 pub use view::{LOADED_RUN_ROUTE, Panel, View, WORK_ROUTE};

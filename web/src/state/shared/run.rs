@@ -15,7 +15,7 @@ use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::{Adaptation, LockSetup, Scenario, library};
 use locklab_core::tr;
 use locklab_core::view::{
-    self, Axis, AxisMode, BarKind, Element, Interleaving, Lane, PlaybackStep, RowDetail, Scene, Snapshots,
+    self, Axis, AxisMode, BarKind, Element, Interleaving, Lane, PlaybackStep, ResultMark, RowDetail, Scene, Snapshots,
 };
 
 use crate::state::{RunSource, TRACK_LENGTH};
@@ -272,6 +272,11 @@ impl ShownRun {
         }
     }
 
+    /// Returns the mark that goes with its headline.
+    pub fn mark(&self) -> ResultMark {
+        ResultMark::from(&self.headline)
+    }
+
     /// Returns the table of the run, as `locklab review` prints it, for lines of this many characters.
     pub fn table(&self, language: Language, width: usize) -> String {
         let cited = Vec::from_iter(self.explanation.cited_events());
@@ -308,6 +313,16 @@ impl ShownRun {
             Element::Fold(index) => self.scene.folds.get(index as usize)?.client,
         };
         self.scene.lanes.get(usize::from(lane.0))
+    }
+}
+
+/// Returns the symbol and the CSS color class of a mark.
+pub fn mark_style(mark: ResultMark) -> (&'static str, &'static str) {
+    match mark {
+        ResultMark::Passed => ("✓", "verdict-ok"),
+        ResultMark::Risky => ("!", "verdict-warning"),
+        ResultMark::Unknown => ("?", "verdict-warning"),
+        ResultMark::Failed => ("✕", "verdict-error"),
     }
 }
 

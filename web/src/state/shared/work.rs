@@ -100,7 +100,11 @@ impl State {
         if shown == edited {
             return State { error: None, ..self };
         }
-        self.save_edit(work, shown, Work::from_text(&work.spec.scenario.name, edited));
+        self.save_edit(
+            work,
+            shown,
+            Work::from_text(&work.spec.scenario.name, edited).without_expectations_of_example(),
+        );
         self.show().record(merge_key)
     }
 

@@ -6,7 +6,7 @@
 use locklab_core::edits::Design;
 use locklab_core::history::{ClientEvent, ClientStep, EventKind, Machine};
 use locklab_core::i18n::Text;
-use locklab_core::scenario::{FaultKind, FaultTime, Milestone, Scenario, Trigger};
+use locklab_core::scenario::{FaultKind, FaultTime, Milestone, Scenario, Trigger, main_work};
 use locklab_core::simulator::{trigger_time, triggers};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
@@ -305,13 +305,4 @@ fn set_victim(scenario: &mut Scenario, index: usize, victim: Machine) -> Option<
     }
     fault.kind = kind;
     Some(())
-}
-
-/// Returns the index and the length of the step that stands for a client's work: the first of the longest.
-pub fn main_work(steps: &[ClientStep]) -> Option<(usize, Span)> {
-    let durations = steps.iter().enumerate().filter_map(|(index, step)| match step {
-        ClientStep::Work(work) => Some((index, *work)),
-        _ => None,
-    });
-    durations.rev().max_by_key(|(_, work)| *work)
 }

@@ -13,7 +13,7 @@ mod undo;
 
 pub use check::Check;
 pub use comparison::RunComparison;
-pub use edit::{DragHandle, Edit, Item, main_work};
+pub use edit::{DragHandle, Edit, Item};
 pub use fault::{PlacedFault, fault_label, machine_name};
 pub use gesture::Drag;
 pub use import::{ImportAction, MAX_FILE_BYTES, PendingImport};

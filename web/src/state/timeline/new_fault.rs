@@ -4,14 +4,14 @@ use locklab_core::compare::FailureMode;
 use locklab_core::history::{Machine, MessageFault};
 use locklab_core::i18n::Text;
 use locklab_core::locks::ServerRequirement;
-use locklab_core::scenario::{FaultKind, FaultTime, MessageDirection, Persistence, ResourceStore, Scenario};
+use locklab_core::scenario::{FaultKind, FaultTime, MessageDirection, Persistence, ResourceStore, Scenario, main_work};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
 use locklab_core::wire::{ClientId, NodeId};
 use serde::{Deserialize, Serialize};
 
 use super::fault::topology;
-use crate::state::{LoadedRun, main_work};
+use crate::state::LoadedRun;
 
 /// A kind of fault that the user can add.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

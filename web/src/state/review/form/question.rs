@@ -7,7 +7,7 @@ use locklab_core::locks::{LockParameter, LockSpec};
 use locklab_core::msg;
 use locklab_core::scenario::{
     DuplicateCost, EditKind, FailoverMode, LinkSettings, Persistence, Placeholder, ResourceSettings, ResourceStore,
-    Scenario, Topology,
+    Scenario, Topology, main_work,
 };
 use locklab_core::servers::database::Engine;
 use locklab_core::time::Span;
@@ -15,7 +15,7 @@ use locklab_core::time::Span;
 use super::Input;
 use super::answer::{Answer, CallKey, IfTaken, KeyScope, RedisSetup, Spent, Store, Update};
 use super::pause::longest_pause;
-use super::steps::{Program, has_choice_of_update, main_work};
+use super::steps::{Program, has_choice_of_update};
 
 /// The usual answers to a question, with their labels.
 type Choices<T> = &'static [(T, Message)];

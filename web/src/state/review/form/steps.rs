@@ -107,17 +107,6 @@ pub(super) fn set_calls(scenario: &mut Scenario, has_call: bool) {
     move_stranded_faults(scenario);
 }
 
-/// Returns the index and the length of the longest work under the lock or, if there is none, of the longest work.
-pub(super) fn main_work(steps: &[ClientStep]) -> Option<(usize, Span)> {
-    let unlock = steps.iter().rposition(|step| matches!(step, ClientStep::Unlock { .. }));
-    let locked = steps.iter().position(is_lock).unwrap_or(0)..unlock.unwrap_or(steps.len());
-    let work = steps.iter().enumerate().filter_map(|(index, step)| match step {
-        ClientStep::Work(length) => Some((index, *length)),
-        _ => None,
-    });
-    work.max_by_key(|(index, length)| (locked.contains(index), *length))
-}
-
 /// Returns the options of a step that stores a result.
 pub(super) fn options_mut(step: &mut ClientStep) -> Option<&mut UpdateOptions> {
     match step {

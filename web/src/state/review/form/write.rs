@@ -5,14 +5,15 @@ use locklab_core::application::Reaction;
 use locklab_core::history::ClientStep;
 use locklab_core::locks::{self, LockParameter, LockSpec};
 use locklab_core::scenario::{
-    Adaptation, EditKind, FailoverMode, KeyTemplate, LockSettings, LockSetup, Placeholder, Scenario, Topology, set,
+    Adaptation, EditKind, FailoverMode, KeyTemplate, LockSettings, LockSetup, Placeholder, Scenario, Topology,
+    main_work, set,
 };
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::ClientId;
 
 use super::answer::{Answer, CallKey, IfTaken, KeyScope, RedisSetup, Spent, Update};
 use super::pause::set_pause;
-use super::steps::{main_work, options_mut, set_calls};
+use super::steps::{options_mut, set_calls};
 use super::task::Task;
 use crate::state::shared::choice::lease_for_other_lock;
 
