@@ -143,7 +143,7 @@ fn play(seed: u8) {
             }
         }
         let work = tab.state.shown_work();
-        if is_edit && work.text() != before.shown_work().text() && work.document.is_some() {
+        if let Some(id) = work.document.clone().filter(|_| is_edit && work.text() != before.shown_work().text()) {
             // A change replaces the text that this tab showed in that document, whichever tab had made it.
             let replaced = (work.document.clone(), before.shown_work().text());
             let is_shown_there = tabs[1 - index].state.shown_work().text() == replaced.1;
@@ -151,10 +151,10 @@ fn play(seed: u8) {
             tabs[1 - index].edited.retain(|it| *it != replaced || is_shown_there);
             tabs[index].edited.push((work.document.clone(), work.text()));
             if work.choice == Default::default() {
-                designs.insert(work.document.clone().unwrap(), tabs[index].state.design_file());
+                designs.insert(id, tabs[index].state.design_file());
             } else {
                 // Undo has also brought back a choice, which is no part of the document.
-                designs.remove(work.document.as_ref().unwrap());
+                designs.remove(&id);
             }
         } else {
             let is_kept = |(id, document)| tab.state.documents.get(id) == Some(document);

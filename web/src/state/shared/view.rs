@@ -1,8 +1,8 @@
 //! Views and URL routing.
 //!
 //! The URL fragment is either a replay code (`L1-…`, optionally followed by `&step=…` or `&at=…`, `&with=…` or
-//! `&before=…`, `&axis=events`, `&from=…` and `&draft=…`) or the name of a view with an optional path, such as `lessons/v1`.
-//! Either kind of fragment is called a route.
+//! `&before=…`, `&axis=events`, `&from=…` and `&draft=…`) or the name of a view with an optional path, such as
+//! `lessons/v1`. Either kind of fragment is called a route.
 
 use std::rc::Rc;
 

@@ -131,8 +131,8 @@ impl State {
         self.work = Some(self.save(Work { document, is_shop: false, ..edited }));
     }
 
-    /// Brings the timeline up to date with the work. A text with errors goes into the editor. The last run stays only if
-    /// it is that of the same text before it was typed in.
+    /// Brings the timeline up to date with the work. A text with errors goes into the editor. The last run stays only
+    /// if it is that of the same text before it was typed in.
     pub(in crate::state) fn show(self) -> State {
         let (work, was_touched) = (self.shown_work(), self.work.is_some());
         // A choice that a link or an earlier text allowed must not keep the text from being shown.
