@@ -8,7 +8,7 @@ use locklab_core::i18n::Language;
 use locklab_core::scenario::library;
 use locklab_core::simulator;
 use locklab_core::time::Time;
-use locklab_core::view::svg::{Detail, Options, StyleSheet, axis_of, svg, text_width};
+use locklab_core::view::svg::{Detail, Options, Spacing, StyleSheet, axis_of, svg, text_width};
 use locklab_core::view::{self, AxisMode, Diagram, Element, Highlight, LaneOwner, Point, Scene, Snapshots, Tone};
 use locklab_core::wire::NodeId;
 
@@ -110,6 +110,17 @@ fn the_labels_that_tell_the_story_are_not_omitted() {
         for (label, count) in expected {
             assert_eq!(boxes.iter().filter(|(text, _)| text == label).count(), *count, "{name}: {label}");
         }
+    }
+}
+
+#[test]
+fn a_small_failover_names_the_lost_key_above_the_promotion() {
+    let (_, scene) = run("failover/before-replication");
+    for width in [320, 760] {
+        let options = Options { detail: Detail::Simple, spacing: Spacing::Compact, width, ..Options::default() };
+        let boxes = label_boxes(&svg(&scene, &options));
+        let top = |label| boxes.iter().find(|(text, _)| text == label).expect(label).1[1];
+        assert!(top("never replicated") < top("becomes master"), "{width} px");
     }
 }
 

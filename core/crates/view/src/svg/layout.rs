@@ -192,7 +192,7 @@ fn heights(scene: &Scene, id: LaneId, options: &Options, has_few_lanes: bool) ->
             && !(is_simple && scene.outline.labels.get(element).is_some_and(|label| label.english().is_empty()))
     });
     let labels = marks.take(3).count() as i64;
-    let misses_key = scene.replications.iter().any(|key| key.is_lost && key.target == id);
+    let misses_key = misses_key(scene, id);
     let has_leases = || scene.bars.iter().any(|bar| bar.lane == id && bar.kind == BarKind::Lease);
     match scene.lanes[usize::from(id.0)].owner {
         LaneOwner::Faults if is_compact => (18, 0, 0),
@@ -201,9 +201,10 @@ fn heights(scene: &Scene, id: LaneId, options: &Options, has_few_lanes: bool) ->
         LaneOwner::Client(_) if has_few_lanes || is_simple => (17, 22, 19),
         LaneOwner::Client(_) => (19, 20, 6),
         LaneOwner::Lock(_) | LaneOwner::Node(_) => match (is_simple, is_compact) {
-            (true, true) if has_leases() => (16, 16, 0),
+            // The top row is for the key that never arrived.
             (true, false) if misses_key => (17 + ROW_HEIGHT, 28, 5),
             (true, true) if misses_key && labels > 0 => (16 + ROW_HEIGHT, 16, 0),
+            (true, true) if has_leases() => (16, 16, 0),
             (true, false) if has_leases() || labels > 0 => (20, 28, 5),
             (true, _) => (0, 12, 0),
             (false, true) => (0, 15, 0),
@@ -213,6 +214,11 @@ fn heights(scene: &Scene, id: LaneId, options: &Options, has_few_lanes: bool) ->
         LaneOwner::Resource(_) | LaneOwner::ThirdParty if is_compact => (2, 12, 18),
         LaneOwner::Resource(_) | LaneOwner::ThirdParty => (5, 12, 19),
     }
+}
+
+/// Returns whether a key was lost on its way to this lane's replica.
+pub(super) fn misses_key(scene: &Scene, lane: LaneId) -> bool {
+    scene.replications.iter().any(|key| key.is_lost && key.target == lane)
 }
 
 impl Layout {

@@ -10,7 +10,7 @@ use locklab_history::time::Time;
 use super::ambiguity::Anchor;
 use super::geometry::Rect;
 use super::labels::Priority;
-use super::layout::LaneBounds;
+use super::layout::{LaneBounds, misses_key};
 use super::{Renderer, Spacing, shapes, tone_class};
 use crate::{BarKind, Element, LaneId, LaneOwner, Mark, MarkKind, Prominence};
 
@@ -147,6 +147,10 @@ impl Renderer<'_> {
         let mut rows = match bounds.lane {
             LaneId::FAULTS => bounds.marker_rows(),
             lane if self.scene.lanes[usize::from(lane.0)].owner.receives_effects() => bounds.marker_rows(),
+            // In the top row, the label would seem to name the cross of the lost key.
+            lane if self.is_simple() && misses_key(self.scene, lane) => {
+                bounds.upper_rows().into_iter().take(1).collect()
+            }
             _ if self.is_simple() && mark.kind != MarkKind::Note => bounds.upper_rows(),
             // Try the rows below the bars first, because a client's commands and grants need the row above.
             _ => bounds.label_rows(),

@@ -49,7 +49,8 @@ impl Renderer<'_> {
             let label = tr!("never replicated");
             let mut rows = target.marker_rows();
             if is_at_top {
-                rows.sort_unstable();
+                // In a lower row, the label would seem to name the promotion.
+                rows = Vec::from_iter(rows.into_iter().min());
             }
             self.label_beside(Priority::High, &tone, self.localize(&label), x, &rows);
         } else {
