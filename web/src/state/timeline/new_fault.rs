@@ -76,7 +76,8 @@ impl NewFault {
             NewFault::Delay => &[FailureMode::DelayRequest],
             NewFault::LateRelease => &[FailureMode::DelayRelease],
             NewFault::Partition => &[FailureMode::PartitionSilent],
-            NewFault::ClockJump => &[FailureMode::ClockServer],
+            // One jump breaks a quorum only if two clients ask in the same instant, which no picture can show.
+            NewFault::ClockJump => &[FailureMode::ClockServer, FailureMode::ClockMajority],
             NewFault::Failover => &[FailureMode::Failover],
         }
     }
