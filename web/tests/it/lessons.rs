@@ -24,6 +24,9 @@ fn the_answer_is_hidden_until_the_prediction() {
             && html.contains("held by A for ever, no TTL")
     );
     assert_eq!(answered.apply(Action::Slide(SlideAction::Predict(0))), answered, "it is too late to change");
+
+    let reloaded = open(&answered.route().unwrap()).resume(answered.session());
+    assert!(render(reloaded).contains("is-incorrect"));
 }
 
 #[test]

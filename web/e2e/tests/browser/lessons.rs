@@ -112,6 +112,23 @@ fn a_remote_presents_a_lesson_in_large_labels_without_scrolling() -> anyhow::Res
 }
 
 #[test]
+fn a_long_slide_is_presented_in_full_and_a_finger_finds_next_and_leave() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        page.browser().resize(1_280, 720).await?;
+        page.open("#lessons/03-token-requirements/11").await?;
+        page.click("button.present").await?;
+        let text = page.element(".projected .narrator").await?;
+        assert_eq!(text.prop("scrollHeight").await?, text.prop("clientHeight").await?);
+
+        page.cdp().send_raw("Emulation.setTouchEmulationEnabled", serde_json::json!({ "enabled": true })).await?;
+        page.browser().set_width(390).await?;
+        let options = page.element(".projector:not(.is-pointing) .projector-options").await?;
+        assert_eq!(options.css_value("opacity").await?, "1");
+        ensure_in_viewport(page, &["body", ".projector-options .next", ".leave"], "a phone").await
+    })
+}
+
+#[test]
 fn teachers_notes_follow_the_presenting_window() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         page.open("#lessons/v1").await?;

@@ -14,7 +14,9 @@ pub struct SavedSession {
     is_simple: bool,
     /// The slide's index. The URL of a run has only a position, which several slides can share.
     slide: usize,
-    /// The digest of the run that `slide` belongs to. If the tab next loads another run, `slide` is ignored.
+    /// The index of the answer that the user has chosen.
+    prediction: Option<usize>,
+    /// The digest of the run that `slide` and `prediction` belong to. They are ignored if the tab next loads another.
     run: Option<String>,
 }
 
@@ -30,15 +32,19 @@ impl State {
     /// Returns what to save for a reload.
     pub fn session(&self) -> SavedSession {
         let slide = self.presentation.as_ref().map_or(0, |shown| shown.index);
+        let prediction = self.presentation.as_ref().and_then(|shown| shown.prediction);
         let run = self.loaded.run().ok().map(|run| run.digest.clone());
-        SavedSession { projected: self.projected, is_simple: self.detail == Detail::Simple, slide, run }
+        SavedSession { projected: self.projected, is_simple: self.detail == Detail::Simple, slide, prediction, run }
     }
 
     /// Restores a session, after its URL has been opened.
     pub fn resume(self, session: SavedSession) -> State {
         let detail = if session.is_simple { Detail::Simple } else { Detail::Full };
-        let slide = if session.run == self.session().run { session.slide } else { 0 };
-        State { projected: session.projected, detail, ..self }.ensure_slides(slide)
+        let is_same_run = session.run == self.session().run;
+        let (slide, prediction) = if is_same_run { (session.slide, session.prediction) } else { (0, None) };
+        let mut state = State { projected: session.projected, detail, ..self }.ensure_slides(slide);
+        state.presentation.iter_mut().for_each(|shown| shown.prediction = prediction);
+        state
     }
 
     /// Enters presentation mode, which starts with simplified timelines, or changes its picture.
