@@ -99,5 +99,13 @@ fn a_handout_has_the_whole_lesson_with_its_answers_last() {
     let (questions, answers) = html.split_once(HANDOUT).unwrap().1.split_once("handout-answers").unwrap();
     assert!(text_of(questions).contains("When does B get the lock?") && !questions.contains("deadlock"));
     assert!(text_of(answers).contains("(a) Never."));
-    assert_eq!([questions, answers].map(|part| part.matches("<svg").count()), [1, 2]);
+    assert_eq!([questions, answers].map(|part| part.matches("<svg").count()), [2, 2]);
+}
+
+#[test]
+fn a_handout_tells_the_fault_of_a_run_before_it_asks_for_the_end() {
+    let html = render_with_handout(open("lessons/v3"));
+    let (run, _) = html.split_once(HANDOUT).unwrap().1.split_once("class=\"prediction").unwrap();
+    let text = text_of(run);
+    assert!(run.contains("<svg") && text.contains("A crashes") && !text.contains("lock expires"), "{text}");
 }

@@ -44,17 +44,20 @@ pub fn Handout(HandoutProperties { language, chapter, deck }: &HandoutProperties
     }
 }
 
-/// Tells a run up to its question. A run without one gets its introduction, and room for a prediction.
+/// Tells a run up to its question. A run without one gets its introduction, its faults, and room for a prediction.
 fn question(number: usize, slides: &[Slide], deck: &Deck, language: Language) -> Html {
     let text = |slide: &Slide| prose(slide.text.in_language(language));
     let code = slides[0].listing.as_ref().map(|code| listing(code.in_language(language)));
     let heading = slides[0].action.as_ref().map(|name| inline(name.in_language(language)));
     let Some(asked) = slides.iter().position(|slide| slide.kind == SlideKind::Question) else {
+        let premises = slides[0].premises();
         return html! {
             <section>
                 if heading.is_some() { <h3>{ heading }</h3> }
                 { for slides.iter().take_while(|slide| slide.position == Position::Start).map(text) }
                 { code }
+                { for premises.iter().map(text) }
+                { picture(&premises, format!("question-{number}-"), language) }
                 <p class="prediction">{ format!("{number}. ") }{ messages(language).predict_run }</p>
             </section>
         };

@@ -10,7 +10,7 @@ use locklab_core::checker::{Property, RunVerdict};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::teach::lesson::{Cue, Demo, Lesson, LessonError, Narration, Picture, QuizOption};
 use locklab_core::tr;
-use locklab_core::view::{Element, Focus, Point, decisive_events, key_moments};
+use locklab_core::view::{Element, Focus, MarkKind, Moment, Point, decisive_events, key_moments};
 
 use crate::state::{Chapter, LoadedRun, NotLoaded, RunSource, Runner, ShownRun, Stage, story};
 
@@ -104,12 +104,31 @@ impl Slide {
         if slide.focus.iter().any(|earlier| *earlier >= event) {
             return Err(LessonError::new(cue.line, tr!("in the run, the event after `before` comes first")));
         }
-        // If the event is part of a request and its reply, stop before the request is sent.
-        let next = match run.scene.owners[event as usize] {
-            Element::Exchange(index) => run.scene.exchanges[index as usize].sent,
-            _ => Point { time: run.scene.times[event as usize], event },
+        Ok(Slide { position: Position::At(point_before(run, event)), ..slide })
+    }
+
+    /// Tells this slide's run as far as a prediction needs it: until its last fault begins, or else its first moment.
+    /// The last picture goes on until just before the next moment.
+    pub fn premises(&self) -> Vec<Slide> {
+        let (loaded, run) = (&self.loaded, self.loaded.shown());
+        let is_fault = |event: &u32| match run.scene.owners[*event as usize] {
+            Element::Mark(index) => {
+                matches!(
+                    run.scene.marks[index as usize].kind,
+                    MarkKind::Fault | MarkKind::ClockFault | MarkKind::Promoted
+                )
+            }
+            Element::Bar(_) | Element::Exchange(_) | Element::Fold(_) => false,
         };
-        Ok(Slide { position: Position::At(next), ..slide })
+        let moments = key_moments(&run.scene);
+        let open = moments.iter().take_while(|moment| !moment.is_decisive).count();
+        let count = moments[..open].iter().rposition(|moment| moment.events.iter().any(is_fault)).unwrap_or(0) + 1;
+        let about = |moment: &Moment| Slide::about(loaded, run, moment.events.clone(), moment.markdown(&run.scene));
+        let mut slides = Vec::from_iter(moments.iter().take(count).map(about));
+        if let (Some(last), Some(&event)) = (slides.last_mut(), moments.get(count).and_then(|it| it.events.first())) {
+            last.position = Position::At(point_before(run, event));
+        }
+        slides
     }
 
     /// Returns the names of the run's clients, which get their colors in the text.
@@ -303,6 +322,14 @@ impl Deck {
         }
         self.slides.push(verdict);
         Ok(())
+    }
+}
+
+/// Returns where to stop before an event. If it is part of a request and its reply, that is before the request is sent.
+fn point_before(run: &ShownRun, event: u32) -> Point {
+    match run.scene.owners[event as usize] {
+        Element::Exchange(index) => run.scene.exchanges[index as usize].sent,
+        _ => Point { time: run.scene.times[event as usize], event },
     }
 }
 
