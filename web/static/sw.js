@@ -25,8 +25,14 @@ async function networkFirst(request) {
     if (fresh.ok) await cache.put(file.href, fresh.clone());
     return fresh;
   } catch (error) {
-    const cached = await cache.match(file.href);
+    const cached = (await cache.match(file.href)) ?? (await unreadGuide(cache, file));
     if (cached) return cached;
     throw error;
   }
+}
+
+async function unreadGuide(cache, file) {
+  const guides = await (await cache.match("./guides.json"))?.json();
+  const html = guides?.[file.pathname.split("/").at(-1)];
+  return html && new Response(html, { headers: { "Content-Type": "text/html" } });
 }

@@ -82,7 +82,7 @@ fn copy_assets(shell: &Shell, staging: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Writes the list of files to cache for offline use into the service worker. A guide is cached once it is read.
+/// Writes the list of files to cache for offline use into the service worker. `guides.json` has the guides.
 fn write_precache_list(staging: &Path) -> anyhow::Result<()> {
     let names = file_names(staging)?.into_iter().filter(|name| {
         name != SERVICE_WORKER

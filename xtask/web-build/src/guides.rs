@@ -1,6 +1,7 @@
 //! Converts the guides from Markdown to HTML. The site has one directory, so `docs/zh/page.md` becomes
 //! `guide-docs-zh-page.html`.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -15,10 +16,14 @@ pub fn write(site: &Path) -> anyhow::Result<()> {
         let files = fs::read_dir(directory)?.flatten().map(|entry| entry.path());
         guides.extend(files.filter(|path| path.extension().is_some_and(|extension| extension == "md")));
     }
+    let mut pages = BTreeMap::new();
     for guide in &guides {
-        fs::write(site.join(file_name(guide)), page(guide, &fs::read_to_string(guide)?, &guides))?;
+        let page = page(guide, &fs::read_to_string(guide)?, &guides);
+        fs::write(site.join(file_name(guide)), &page)?;
+        pages.insert(file_name(guide), page);
     }
-    Ok(())
+    // The service worker gets them all with one request.
+    Ok(fs::write(site.join("guides.json"), serde_json::to_string(&pages)?)?)
 }
 
 fn file_name(guide: &Path) -> String {

@@ -243,6 +243,10 @@ fn the_page_works_offline_after_the_first_visit() -> anyhow::Result<()> {
         let heading = driver.query(By::Css("body:not(:has(.loading)) h1")).first().await?;
         assert_eq!(heading.text().await?, "Locklab");
         driver.query(By::Css(".ladder-row svg")).first().await?;
+        for link in ["a.guides", ".guide a[href$='page.html']"] {
+            driver.query(By::Css(link)).first().await?.click().await?;
+        }
+        driver.query(By::Css(".guide #the-web-page")).first().await?;
         Ok(())
     })
 }
