@@ -4,7 +4,7 @@
   // How much faster a picture plays for a reader who is scrolling away from it.
   const HURRY = 2;
 
-  // A browser may refuse its storage. The story then only forgets the answers and the theme.
+  // A browser may refuse its storage. The story then only forgets the answers, the language and the theme.
   const stored = (access) => {
     try {
       return access();
@@ -73,7 +73,11 @@
       this.key = `locklab.story.${this.closest("section").id}`;
       this.addEventListener("click", ({ target }) => this.press(target.closest(".guess, li.frame")));
       this.querySelector(".ending").addEventListener("focusin", () => this.goOn());
-      if (isStill() || (this.quiz && stored(() => sessionStorage[this.key]))) this.show(this.last);
+      this.guesses = [...this.querySelectorAll(".guess")];
+      const guess = this.quiz && stored(() => sessionStorage[this.key]);
+      this.guesses[guess]?.setAttribute("aria-pressed", "true");
+      if (guess) this.show(this.last);
+      else if (isStill()) this.show(this.asked);
       else this.playInView();
     }
 
@@ -136,13 +140,15 @@
     goOn(speed) {
       if (!this.isAsking) return;
       this.reveal();
-      this.play(speed);
+      if (isStill()) this.scrub(this.until);
+      else this.play(speed);
     }
 
     reveal() {
       if (!this.isAsking) return;
       this.classList.add("is-revealed");
-      stored(() => (sessionStorage[this.key] = "revealed"));
+      // A reader who has only scrolled on has the guess -1.
+      stored(() => (sessionStorage[this.key] = this.guesses.findIndex((guess) => guess.ariaPressed === "true")));
     }
 
     show(index, time) {
@@ -163,6 +169,11 @@
   };
   addEventListener("scroll", onScroll, { capture: true, passive: true });
   addEventListener("click", ({ target }) => target.matches(".print-story") && print());
+  // The choice of a language lasts, as on the page: see src/browser/storage.rs.
+  addEventListener("click", ({ target }) => {
+    const language = target.matches(".masthead a[lang]") && { en: "english", zh: "chinese" }[target.lang];
+    if (language) stored(() => (localStorage["locklab.language"] = JSON.stringify(language)));
+  });
   addEventListener("beforeprint", () => {
     for (const picture of pictures()) {
       if (picture.matches(".is-playing")) picture.pause();

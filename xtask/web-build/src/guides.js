@@ -48,6 +48,18 @@ addEventListener("click", (event) => {
   location.replace(query + (fragment ? `#${fragment}` : location.hash));
 });
 addEventListener("popstate", showGuide);
-addEventListener("locklab-started", showGuide);
+// A browser restores the scroll position of the window, but not that of a dialog. It may also refuse its storage.
+addEventListener("pagehide", () => {
+  try {
+    sessionStorage["locklab.place"] = JSON.stringify([location.search, document.querySelector("dialog")?.scrollTop]);
+  } catch {}
+});
+addEventListener("locklab-started", async () => {
+  await showGuide();
+  try {
+    const [query, top] = JSON.parse(sessionStorage["locklab.place"]);
+    if (query === location.search) document.querySelector("dialog")?.scrollTo({ top });
+  } catch {}
+});
 // The application's shortcuts would take the keys that scroll the guide.
 addEventListener("keydown", (event) => document.querySelector("dialog") && event.stopPropagation(), true);

@@ -12,9 +12,15 @@ use thirtyfour::common::print::PrintParameters;
 
 use crate::game::win_every_level;
 use crate::lessons::advance_to;
+use crate::workbench::ensure_in_viewport;
 
-fn built(name: &str) -> PathBuf {
+pub fn built(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../dist").join(name)
+}
+
+async fn printed_pages(page: &Page<'_>) -> anyhow::Result<usize> {
+    let pdf = page.print_page(PrintParameters::default()).await?;
+    Ok(String::from_utf8_lossy(&pdf).matches("/Type /Page\n").count())
 }
 
 /// Opens a copy of the single file, with no other file of the site beside it, and with the network off.
@@ -32,6 +38,10 @@ async fn teach_from_disk(page: &Page<'_>) -> anyhow::Result<()> {
     page.element(".board").await?;
     page.back().await?;
     page.element("dialog #no-lock .is-revealed").await?;
+    page.execute("document.querySelector('#v3').scrollIntoView()", vec![]).await?;
+    page.refresh().await?;
+    page.element("dialog #v3").await?;
+    ensure_in_viewport(page, &["#v3 h2"], "the story after a reload").await?;
     page.click("dialog .masthead a").await?;
     page.click(".views a[href='#lessons']").await?;
 
@@ -67,6 +77,20 @@ fn a_class_works_from_disk_in_firefox() -> anyhow::Result<()> {
 }
 
 #[test]
+fn a_guide_prints_in_full_from_the_single_file() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        let mut lengths = Vec::new();
+        for (file, query) in [("guide-docs-page.html", ""), ("locklab.html", "?guide=guide-docs-page.html#timeline")] {
+            page.goto(format!("file://{}{query}", built(file).display())).await?;
+            page.element("main.guide").await?;
+            lengths.push(printed_pages(page).await?);
+        }
+        assert!(lengths[0] > 2 && lengths[0] == lengths[1], "{lengths:?}");
+        Ok(())
+    })
+}
+
+#[test]
 fn a_link_is_copied_over_plain_http() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         let link = format!("{}#game/v1", StaticServer::start("/")?.url().replace("127.0.0.1", INSECURE_HOST));
@@ -88,10 +112,6 @@ fn a_link_is_copied_over_plain_http() -> anyhow::Result<()> {
 fn the_answers_of_each_handout_are_its_last_page() -> anyhow::Result<()> {
     const HIDE_ANSWERS: &str = "document.querySelector('.handout-answers').style.display = 'none'";
     visit(Appearance::default(), async |page| {
-        let pages = async || {
-            let pdf = page.print_page(PrintParameters::default()).await?;
-            anyhow::Ok(String::from_utf8_lossy(&pdf).matches("/Type /Page\n").count())
-        };
         let mut too_long = Vec::new();
         for language in ["en", "zh"] {
             for chapter in locklab_web::STORY.iter().chain(locklab_web::COURSE.iter()) {
@@ -103,9 +123,9 @@ fn the_answers_of_each_handout_are_its_last_page() -> anyhow::Result<()> {
                 .first()
                 .await?;
                 page.execute("document.querySelector('.handout-answers').style.display = ''", vec![]).await?;
-                let all = pages().await?;
+                let all = printed_pages(page).await?;
                 page.execute(HIDE_ANSWERS, vec![]).await?;
-                let first_answers = pages().await? + 1;
+                let first_answers = printed_pages(page).await? + 1;
                 too_long.extend(
                     (first_answers != all).then(|| format!("{language} {}: {first_answers} of {all}", chapter.stem)),
                 );

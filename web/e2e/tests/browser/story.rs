@@ -119,12 +119,17 @@ fn a_reader_who_only_scrolls_gets_each_answer_while_its_picture_is_in_view() -> 
 }
 
 #[test]
-fn with_reduced_motion_or_without_scripts_the_pictures_show_their_last_frame() -> anyhow::Result<()> {
+fn with_reduced_motion_the_pictures_wait_at_their_question_and_without_scripts_at_their_end() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         page.browser().reduce_motion().await?;
         open_story(page, "story.html").await?;
-        page.element(".article:has(story-run:defined):not(:has(.is-playing, .later))").await?;
+        page.element(".article:has(story-run:defined):not(:has(.is-playing, .later, .is-revealed))").await?;
+        assert!(!picture(page, "#v4").await?.contains(OVERSOLD));
+        let guess = "document.querySelector('#v4 .guess').click(); return !document.querySelector('.is-playing')";
+        assert!(page.execute(guess, vec![]).await?.convert::<bool>()?);
         assert!(picture(page, "#v4").await?.contains(OVERSOLD));
+        page.refresh().await?;
+        page.element("#v4 .is-revealed .is-correct[aria-pressed=true]").await?;
 
         // The button plays a picture all the same, and pauses it.
         let play_and_pause = "const run = document.querySelector('#v4 .is-revealed');
@@ -181,9 +186,19 @@ fn the_front_page_leads_to_a_story_that_is_accessible_and_prints() -> anyhow::Re
         page.ensure_no_overflow().await?;
         ensure_accessible(page, "the story").await?;
 
-        page.cdp().send_raw("Emulation.setEmulatedMedia", json!({ "media": "print" })).await?;
+        let dark = json!([{ "name": "prefers-color-scheme", "value": "dark" }]);
+        page.cdp().send_raw("Emulation.setEmulatedMedia", json!({ "media": "print", "features": dark })).await?;
+        for theme in ["auto", "dark"] {
+            let ink =
+                "document.documentElement.classList.add(arguments[0]); return getComputedStyle(document.body).color";
+            assert_eq!(page.execute(ink, vec![theme.into()]).await?.convert::<String>()?, "rgb(32, 36, 44)", "{theme}");
+        }
         assert!(!page.text_of("#v1").await?.contains("连接断了"));
         assert!(page.text_of(".printed-answers").await?.contains("连接断了"));
+
+        page.browser().emulate(Appearance::default()).await?;
+        page.open("#compare").await?;
+        page.element("html[lang=zh] .scoreboard").await?;
         page.ensure_clean_console().await
     })
 }

@@ -9,8 +9,8 @@
 //! a critical section, outlined for a lease, hatched for a pause, and a cross for a rejection or lost message.
 //!
 //! Colors are CSS custom properties on the root class `locklab`. They follow `prefers-color-scheme` unless the `light`
-//! or `dark` class is set. There are no `style` attributes, so a page with a strict content security policy can serve
-//! [`STYLE`] as a file.
+//! or `dark` class is set, and are always light in print. There are no `style` attributes, so a page with a strict
+//! content security policy can serve [`STYLE`] as a file.
 //!
 //! # Scripting
 //!
