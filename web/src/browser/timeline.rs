@@ -76,10 +76,13 @@ pub fn pan(container: &Element, x: i64) {
 
 /// Returns the pointer position relative to `element`, corrected for CSS zoom.
 pub fn pointer_position(element: &Element, event: &MouseEvent) -> (i64, i64) {
-    let rect = element.get_bounding_client_rect();
-    let scale = f64::from(element.client_width()) / rect.width().max(1.0);
+    // WebKit divides the rectangle of a zoomed element by its zoom. The parent is as wide, and is not zoomed.
+    let own = element.get_bounding_client_rect();
+    let parent = element.parent_element().map_or_else(|| own.clone(), |parent| parent.get_bounding_client_rect());
+    let top = own.top() * parent.width() / own.width().max(1.0);
+    let scale = f64::from(element.client_width()) / parent.width().max(1.0);
     let offset = |position: i32, origin: f64| ((f64::from(position) - origin.floor()) * scale) as i64;
-    (offset(event.client_x(), rect.left()), offset(event.client_y(), rect.top()))
+    (offset(event.client_x(), parent.left()), offset(event.client_y(), top))
 }
 
 /// Returns the id of the topmost timeline element or lane under the pointer, regardless of pointer capture.
