@@ -29,12 +29,13 @@ struct Suite {
     run: fn(&Shell) -> anyhow::Result<()>,
 }
 
-const SUITES: [Suite; 8] = [
+const SUITES: [Suite; 9] = [
     Suite { name: "quick", description: "`cargo test`: the core and the CLI", run: quick },
     Suite { name: "slow", description: "long searches, reviews and fuzzing; the page's state", run: slow },
     Suite { name: "lint", description: "rustfmt and clippy", run: lint },
     Suite { name: "live", description: "real Redis, etcd, ZooKeeper and PostgreSQL servers", run: live },
     Suite { name: "browser", description: "the web page in Chromium and Firefox", run: |shell| browser(shell, &[]) },
+    Suite { name: "engines", description: "the page's main tasks in Firefox and WebKit", run: engines },
     Suite { name: "rustdoc", description: "the API documentation builds without warnings", run: rustdoc },
     Suite { name: "peers", description: "cross-checks against stateright", run: peers },
     Suite { name: "windows", description: "the CLI and its tests compile for Windows", run: windows },
@@ -139,6 +140,11 @@ pub fn browser(shell: &Shell, args: &[&str]) -> anyhow::Result<()> {
     cmd!(shell, "cargo build --bin locklab").run()?;
     // Two browsers would starve each other on a small machine.
     Ok(optimized(shell).args(["--test", "browser", "--", "--test-threads", "1"]).args(args).run()?)
+}
+
+fn engines(shell: &Shell) -> anyhow::Result<()> {
+    setup::ensure_installed(shell, setup::WEBKIT)?;
+    browser(shell, &["--ignored", "engines::"])
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! A headless browser session.
 
+use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
@@ -49,7 +50,8 @@ const FLAGS: [&str; 11] = [
 #[derive(Debug)]
 pub struct Browser {
     driver: WebDriver,
-    _driver_process: Process,
+    /// The driver, followed by its display if it needs one.
+    _processes: Vec<Process>,
     _profile: TempDir,
 }
 
@@ -59,7 +61,7 @@ impl Browser {
         let profile = tempfile::Builder::new().prefix("locklab-browser-").tempdir()?;
         let (process, port) = start_driver()?;
         let driver = connect(port, capabilities(&profile, flags)?).await?;
-        let browser = Browser { driver, _driver_process: process, _profile: profile };
+        let browser = Browser { driver, _processes: vec![process], _profile: profile };
         browser.emulate(Appearance::default()).await?;
         Ok(browser)
     }
@@ -98,7 +100,24 @@ impl Browser {
         capabilities.set_headless()?;
         let driver = connect(port, capabilities).await?;
         driver.set_window_rect(0, 0, 1_366, 900).await?;
-        Ok(Browser { driver, _driver_process: process, _profile: profile })
+        Ok(Browser { driver, _processes: vec![process], _profile: profile })
+    }
+
+    /// Starts WebKitGTK's MiniBrowser on a virtual display. It lacks what Firefox lacks, and cannot go offline.
+    pub(crate) async fn start_webkit() -> anyhow::Result<Browser> {
+        let profile = tempfile::Builder::new().prefix("locklab-browser-").tempdir()?;
+        let mut command = Command::new("Xvfb");
+        command.args("-displayfd 1 -screen 0 1366x900x24 -nolisten tcp -nolisten unix".split(' '));
+        let (display, number) = Process::start(command, |line| line.parse::<u16>().ok())?;
+        // The driver cannot choose a port and tell it.
+        let port = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?.port();
+        let mut command = Command::new("WebKitWebDriver");
+        command.arg(format!("--port={port}")).stderr(Stdio::null());
+        command.env("DISPLAY", format!(":{number}")).env("GDK_BACKEND", "x11").env("HOME", profile.path());
+        let process = Process::start_on_port(command, port)?;
+        let driver = connect(port, thirtyfour::Capabilities::new()).await?;
+        driver.set_window_rect(0, 0, 1_366, 900).await?;
+        Ok(Browser { driver, _processes: vec![process, display], _profile: profile })
     }
 
     /// Makes the page believe that the user's system asks for reduced motion.

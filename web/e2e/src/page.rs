@@ -37,6 +37,11 @@ pub fn visit_in_firefox(test: impl AsyncFnOnce(&Page) -> anyhow::Result<()>) -> 
     with_own_browser(Browser::start_firefox(), async |browser| visit_with(browser, test).await)
 }
 
+/// Starts a server and WebKit, opens the workbench and runs `test`.
+pub fn visit_in_webkit(test: impl AsyncFnOnce(&Page) -> anyhow::Result<()>) -> anyhow::Result<()> {
+    with_own_browser(Browser::start_webkit(), async |browser| visit_with(browser, test).await)
+}
+
 async fn visit_with(browser: &Browser, test: impl AsyncFnOnce(&Page) -> anyhow::Result<()>) -> anyhow::Result<()> {
     let server = PageServer::start()?;
     let page = Page { server: &server, browser };

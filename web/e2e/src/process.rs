@@ -1,8 +1,10 @@
 //! Child processes scoped to a test.
 
 use std::io::{BufRead, BufReader};
+use std::net::{Ipv4Addr, TcpStream};
 use std::process::{Child, Command, Stdio};
 use std::thread;
+use std::time::Duration;
 
 use anyhow::{Context, bail};
 
@@ -13,6 +15,23 @@ pub struct Process {
 }
 
 impl Process {
+    /// Spawns a server that prints nothing, and waits until it listens on this port of the loopback address.
+    ///
+    /// # Errors
+    /// Fails if the process cannot start or exits first.
+    pub fn start_on_port(mut command: Command, port: u16) -> anyhow::Result<Process> {
+        let name = command.get_program().to_string_lossy().into_owned();
+        let spawned = command.stdin(Stdio::null()).stdout(Stdio::null()).spawn();
+        let mut process = Process { child: spawned.with_context(|| format!("cannot start {name}"))? };
+        while TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err() {
+            if let Some(status) = process.child.try_wait()? {
+                bail!("{name} ended before it was ready: {status}");
+            }
+            thread::sleep(Duration::from_millis(50));
+        }
+        Ok(process)
+    }
+
     /// Spawns `command` and reads its stdout until `parse` returns a value, such as a port number.
     ///
     /// # Errors

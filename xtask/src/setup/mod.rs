@@ -11,7 +11,7 @@ mod requirement;
 use anyhow::{Context, ensure};
 use xshell::{Shell, cmd};
 
-pub use requirement::{BROWSER, LINTERS, SERVERS, WASM_TARGET, WINDOWS_TARGET};
+pub use requirement::{BROWSER, LINTERS, SERVERS, WASM_TARGET, WEBKIT, WINDOWS_TARGET};
 use requirement::{Requirement, Source};
 
 /// Installs the missing requirements, or fails with instructions for installing them.

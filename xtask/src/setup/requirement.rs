@@ -159,6 +159,20 @@ pub const BROWSER: &[Requirement] = &[
     },
 ];
 
+/// Required by the `engines` suite, in addition to [`BROWSER`].
+pub const WEBKIT: &[Requirement] = &[
+    Requirement {
+        name: "WebKitWebDriver",
+        source: Source::Debian(&["webkit2gtk-driver"]),
+        is_installed: |shell| succeeds(cmd!(shell, "WebKitWebDriver --help")),
+    },
+    Requirement {
+        name: "Xvfb",
+        source: Source::Debian(&["xvfb"]),
+        is_installed: |shell| succeeds(cmd!(shell, "Xvfb -help")),
+    },
+];
+
 fn has_target(shell: &Shell, target: &str) -> bool {
     let directory = cmd!(shell, "rustc --print target-libdir --target {target}").read();
     directory.is_ok_and(|directory| Path::new(&directory).is_dir())

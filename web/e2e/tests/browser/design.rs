@@ -8,7 +8,7 @@ use crate::parity::cli;
 
 const ORDERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/examples/orders.toml");
 
-async fn verdict(page: &Page<'_>) -> anyhow::Result<String> {
+pub async fn verdict(page: &Page<'_>) -> anyhow::Result<String> {
     let (limit, interval) = (std::time::Duration::from_secs(180), std::time::Duration::from_millis(200));
     Ok(page.query(By::Css(".recommendation h1")).wait(limit, interval).first().await?.text().await?)
 }

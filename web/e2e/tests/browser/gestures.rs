@@ -5,9 +5,12 @@ use locklab_e2e::{Appearance, Page, Size, visit};
 const PAUSE: &str = "A's pause: 15 s";
 
 /// Returns the center of an element, in pixels from the window's top left corner.
-async fn center(page: &Page<'_>, selector: &str) -> anyhow::Result<(i64, i64)> {
+pub async fn center(page: &Page<'_>, selector: &str) -> anyhow::Result<(i64, i64)> {
+    // WebKit divides the rectangles in a zoomed timeline by its zoom.
     let script = "const { x, y, width, height } = arguments[0].getBoundingClientRect();
-        return [Math.round(x + width / 2), Math.round(y + height / 2)]";
+        const timeline = arguments[0].closest('.timeline');
+        const zoom = timeline ? timeline.parentElement.clientWidth / timeline.getBoundingClientRect().width : 1;
+        return [Math.round(zoom * (x + width / 2)), Math.round(zoom * (y + height / 2))]";
     Ok(page.execute(script, vec![page.element(selector).await?.to_json()?]).await?.convert()?)
 }
 
@@ -17,14 +20,14 @@ pub async fn label(page: &Page<'_>, selector: &str) -> anyhow::Result<String> {
 }
 
 /// Presses the mouse on a drag handle and moves it, without releasing it.
-async fn pull(page: &Page<'_>, handle: &str, by: i64) -> anyhow::Result<()> {
+pub async fn pull(page: &Page<'_>, handle: &str, by: i64) -> anyhow::Result<()> {
     let (x, y) = center(page, &format!(":is(.body, .drag-area)[data-handle='{handle}']")).await?;
     let chain = page.action_chain().move_to(x, y).click_and_hold();
     chain.move_by_offset(by / 2, 0).move_by_offset(by - by / 2, 0).perform().await?;
     page.settle().await
 }
 
-async fn release(page: &Page<'_>) -> anyhow::Result<()> {
+pub async fn release(page: &Page<'_>) -> anyhow::Result<()> {
     page.action_chain().release().perform().await?;
     page.settle().await
 }

@@ -4,6 +4,7 @@ mod accessibility;
 mod classroom;
 mod design;
 mod editing;
+mod engines;
 mod front;
 mod game;
 mod gestures;
