@@ -101,14 +101,14 @@ pub use published::Published;
 #[doc(hidden)]
 pub use {
     locklab_api::replay,
-    locklab_application as application, locklab_audit as audit, locklab_compare as compare,
-    locklab_design_review as design_review, locklab_edits as edits, locklab_explain as explain,
-    locklab_guards as guards,
+    locklab_application as application, locklab_audit as audit, locklab_design_review as design_review,
+    locklab_edits as edits, locklab_explain as explain, locklab_guards as guards,
     locklab_history::{choices, wire},
     locklab_i18n as i18n,
     locklab_i18n::{msg, tr, translations},
     locklab_lock_review as lock_review, locklab_locks as locks, locklab_resource as resource, locklab_search as search,
-    locklab_servers as servers, locklab_simulator as simulator, locklab_teach as teach, locklab_view as view,
+    locklab_servers as servers, locklab_simulator as simulator, locklab_sweep as sweep, locklab_teach as teach,
+    locklab_view as view,
 };
 
 locklab_i18n::translations!();

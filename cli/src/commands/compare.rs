@@ -2,9 +2,9 @@
 
 use clap::Args;
 use locklab_core::api::{Job, RunSpec, Shard};
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{CompareJob, CompareRequest, ComparedWorkload, STANDARD_WORKLOAD};
 use locklab_core::i18n::Language;
+use locklab_core::sweep::FailureMode;
 use locklab_core::tr;
 
 use crate::error::{CliError, Exit};

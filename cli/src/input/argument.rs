@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 
 use glob::MatchOptions;
 use locklab_core::api::ScenarioSource;
-use locklab_core::compare::FailureMode;
 use locklab_core::history::History;
 use locklab_core::scenario::library::{self, BuiltIn};
+use locklab_core::sweep::FailureMode;
 
 use super::file::InputFile;
 use super::kind::{ArgumentKind, extension};

@@ -2,10 +2,10 @@
 
 use locklab_core::api;
 use locklab_core::catalog::{CatalogEntry, Topic};
-use locklab_core::compare::{FailureMode, FaultSupport, wider_class};
 use locklab_core::design_review::Condition;
 use locklab_core::i18n::Text;
 use locklab_core::simulator::{FaultBudget, FaultClass, MAX_FAULTS_PER_CLASS, parse_budget};
+use locklab_core::sweep::{FailureMode, FaultSupport, wider_class};
 use locklab_core::tr;
 
 use super::keywords;

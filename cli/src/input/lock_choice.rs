@@ -4,10 +4,10 @@ use std::fmt;
 use std::path::Path;
 
 use locklab_core::api::{self, LoadedScenario, RunSpec, ScenarioSource};
-use locklab_core::compare::Protection;
 use locklab_core::design_review::{LockSelector, with_protection};
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::replay::Override;
+use locklab_core::sweep::Protection;
 
 use super::lock_file;
 use crate::error::CliError;

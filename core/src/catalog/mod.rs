@@ -9,10 +9,10 @@ pub use main_entries::{MAIN_LOCKS, MAIN_SCENARIOS};
 mod milestones;
 
 use locklab_checker::{METRICS, Property, event_names};
-use locklab_compare::{FailureMode, FaultSupport};
 use locklab_explain::{CauseKind, Rule};
 use locklab_i18n::{Language, Text, tr};
 use locklab_scenario::{FaultType, library};
+use locklab_sweep::{FailureMode, FaultSupport};
 use serde::Serialize;
 
 /// A section of the catalog.

@@ -2,11 +2,11 @@
 
 use locklab_core::api::{Error, LoadedScenario, ScenarioSource};
 use locklab_core::checker::RunVerdict;
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::what_if;
 use locklab_core::edits::Design;
 use locklab_core::i18n::Text;
 use locklab_core::scenario::Scenario;
+use locklab_core::sweep::FailureMode;
 use serde::{Deserialize, Serialize};
 
 /// A scenario, and the faults to try in it.

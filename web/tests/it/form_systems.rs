@@ -1,10 +1,10 @@
 //! Real systems, entered with the form alone. Each review tests one failure mode, to be quick.
 
 use locklab_core::api::Job;
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{Budget, DesignJob, DesignRequest};
 use locklab_core::history::ClientStep;
 use locklab_core::i18n::Language;
+use locklab_core::sweep::FailureMode;
 use locklab_core::view::document::Document;
 use locklab_web::worker::{JobRequest, WorkerMessage};
 use locklab_web::{FormEdit, State, StepEdit};

@@ -3,9 +3,9 @@
 use expect_test::expect;
 use locklab_core::catalog::MAIN_SCENARIOS;
 use locklab_core::choices::{ChoiceKind, Choices};
-use locklab_core::compare::Protection;
 use locklab_core::history::{Guard, Machine};
 use locklab_core::scenario::Scenario;
+use locklab_core::sweep::Protection;
 use locklab_core::time::{Span, Time};
 use locklab_core::view::{Element, LaneOwner};
 use locklab_core::wire::ClientId;

@@ -4,10 +4,10 @@ use expect_test::expect;
 use locklab_core::api::compare::CompareReport;
 use locklab_core::api::{Job as _, RunSpec, ScenarioSource, run_job};
 use locklab_core::checker::RunVerdict;
-use locklab_core::compare::{CellVerdict, FailureMode, Protection};
 use locklab_core::design_review::{CompareJob, CompareRequest, ComparedWorkload, LockSelector};
 use locklab_core::history::Guard;
 use locklab_core::scenario::FaultType;
+use locklab_core::sweep::{CellVerdict, FailureMode, Protection};
 use locklab_web::{Action, Check, Choice, Chosen, NewFault, SearchAction, Showcase, State, Work};
 
 use crate::{open, render, searched, text_of, what_if, with_run, worker};

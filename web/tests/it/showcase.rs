@@ -1,7 +1,7 @@
 use expect_test::expect;
 use locklab_core::api::compare::CompareReport;
-use locklab_core::compare::{CellVerdict, FailureMode};
 use locklab_core::i18n::Language;
+use locklab_core::sweep::{CellVerdict, FailureMode};
 use locklab_core::view::{Ladder, LadderRow, ResultMark};
 use locklab_web::{Action, Deck, FaultPreset, LockPreset, Runner, STORY, Showcase, State, mark_style};
 

@@ -1,7 +1,7 @@
-use locklab_core::compare::Protection;
 use locklab_core::history::Guard;
 use locklab_core::i18n::Language;
 use locklab_core::scenario::FailoverMode;
+use locklab_core::sweep::Protection;
 use locklab_core::time::{Span, Time};
 use locklab_web::{
     Action, Answer, Check, Chosen, DesignAction, DragHandle, Edit, FormEdit, ImportAction, Item, NewFault, Panel,

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use locklab_core::api::ScenarioSource;
-use locklab_core::compare::Protection;
 use locklab_core::history::Guard;
 use locklab_core::i18n::Language;
 use locklab_core::scenario::Scenario;
+use locklab_core::sweep::Protection;
 use locklab_core::time::{Span, Time};
 use locklab_web::{
     Action, Answer, Check, Chosen, DesignAction, DocumentAction, Documents, DragHandle, Edit, FormEdit, ImportAction,

@@ -4,13 +4,13 @@ use std::path::Path;
 
 use locklab_core::catalog::{CatalogEntry, GuardInfo, Topic, symptoms};
 use locklab_core::checker::Property;
-use locklab_core::compare::{FailureMode, Protection};
 use locklab_core::explain::{CauseKind, Rule};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::lock_review::{REFERENCE_LOCK, quote};
 use locklab_core::locks::{self, LockSpec, Preset, PresetOverride};
 use locklab_core::scenario::{FaultType, Scenario, library};
 use locklab_core::simulator::FaultClass;
+use locklab_core::sweep::{FailureMode, Protection};
 use locklab_core::tr;
 use locklab_core::view::document::{Document, Priority, TextTone};
 use locklab_core::view::{RowDetail, translate_code};

@@ -2,11 +2,11 @@
 
 use locklab_core::catalog::{self, GuardInfo};
 use locklab_core::checker::Property;
-use locklab_core::compare::{FailureMode, Protection};
 use locklab_core::explain::{CauseKind, Rule};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::{FaultType, library};
+use locklab_core::sweep::{FailureMode, Protection};
 
 /// The first words of the ids of a review's trials, such as `release-1/pause`.
 const TRIAL_PLACES: [&str; 15] = [

@@ -1,9 +1,9 @@
 //! The JUnit reports of the reviews.
 
-use locklab_core::compare::CellVerdict;
 use locklab_core::design_review::{BaselineReport, DesignReport, Verdict};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::lock_review::ReviewReport;
+use locklab_core::sweep::CellVerdict;
 use locklab_core::tr;
 
 use crate::output::junit::{self, JunitCase, JunitStatus};

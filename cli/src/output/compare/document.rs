@@ -5,8 +5,8 @@
 
 use locklab_core::api::compare::{CompareCell, CompareReport, CompareRow, tone};
 use locklab_core::api::{CheckedRun, LazyFix};
-use locklab_core::compare::FailureMode;
 use locklab_core::i18n::Text;
+use locklab_core::sweep::FailureMode;
 use locklab_core::view::document::{Document, Extent, Priority, TextTone};
 use locklab_core::{api, tr};
 

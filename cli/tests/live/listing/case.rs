@@ -2,11 +2,11 @@
 
 use locklab_core::api::RunSpec;
 use locklab_core::checker::{Property, check};
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{Budget, DesignCode, DesignRequest, review_design};
 use locklab_core::edits::{Design, Edit};
 use locklab_core::history::{ClientInfo, History, ResourceKind};
 use locklab_core::scenario::Scenario;
+use locklab_core::sweep::FailureMode;
 use locklab_core::view::document::{Document, Extent};
 use locklab_core::{Language, Text};
 

@@ -11,11 +11,11 @@ mod server;
 mod text;
 mod world;
 
-use locklab_core::compare::Protection;
 use locklab_core::edits::Edit;
 use locklab_core::guards::{Guard, Rejects};
 use locklab_core::history::ResourceKind;
 use locklab_core::scenario::{self, Scenario, Starter};
+use locklab_core::sweep::Protection;
 
 use self::case::Case;
 use self::server::{Server, Store};

@@ -1,9 +1,9 @@
 //! The error type for invalid requests.
 
-use locklab_compare::UnknownMechanism;
 use locklab_i18n::{Language, Text};
 use locklab_scenario::{FileErrors, SetError};
 use locklab_simulator::{BudgetError, InvalidLock, NotApplicable};
+use locklab_sweep::UnknownMechanism;
 use serde::{Deserialize, Serialize};
 
 use crate::replay::ReplayCodeError;

@@ -1,11 +1,10 @@
 //! The failure modes that change a design's steps or work. Comparisons and baselines test them, and a review does not.
 
-use locklab_compare::sweep::LONG_WORK;
-use locklab_compare::{FailureMode, Inapplicable};
 use locklab_edits::{Design, work_time};
 use locklab_history::ClientStep;
 use locklab_history::time::Span;
 use locklab_scenario::{ClientSettings, ResourceSettings};
+use locklab_sweep::{FailureMode, Inapplicable, LONG_WORK};
 
 use crate::Condition;
 

@@ -1,12 +1,12 @@
 //! Measures one client of a test while the others idle.
 
-use locklab_compare::sweep::{FIRST_START, run_once};
 use locklab_edits::Design;
 use locklab_history::time::{Span, Time};
 use locklab_history::{Access, ClientStep, EventKind, Phase};
 use locklab_i18n::Text;
 use locklab_locks::LockSpec;
 use locklab_scenario::Scenario;
+use locklab_sweep::{FIRST_START, run_once};
 
 /// Runs the client with this index while the other idles. Returns its reads, updates and calls, with their times since
 /// its start.

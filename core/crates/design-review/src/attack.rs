@@ -1,12 +1,11 @@
 //! The faults with which the model checker attacks a design, one kind at a time.
 
-use locklab_compare::FailureMode;
-use locklab_compare::sweep::FAULTY_CLIENT;
 use locklab_history::Machine;
 use locklab_history::time::Span;
 use locklab_scenario::{Fault, FaultKind, Scenario};
 use locklab_search::{Arrivals, SearchOptions, fault_class};
 use locklab_simulator::{FaultBudget, FaultClass};
+use locklab_sweep::{FAULTY_CLIENT, FailureMode};
 
 use super::condition::Condition;
 use super::expected::Expected;

@@ -1,8 +1,8 @@
 //! The conditions under which a design review tests a design.
 
-use locklab_compare::FailureMode;
 use locklab_edits::Design;
 use locklab_scenario::FaultType;
+use locklab_sweep::FailureMode;
 use serde::{Deserialize, Serialize};
 
 use crate::schedule::has_schedule;

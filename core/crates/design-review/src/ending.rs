@@ -8,11 +8,11 @@
 use std::collections::BTreeMap;
 
 use locklab_application::{Redelivery, RedeliveryTiming};
-use locklab_compare::sweep::{FAULTY_CLIENT, RunOutcome};
 use locklab_edits::Design;
 use locklab_history::time::Span;
 use locklab_history::{ClientEvent, EventKind, History, MessageFault};
 use locklab_scenario::{Fault, FaultKind};
+use locklab_sweep::{FAULTY_CLIENT, RunOutcome};
 
 use crate::crowd::Crowd;
 

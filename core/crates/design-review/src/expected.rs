@@ -6,12 +6,11 @@
 use std::collections::BTreeSet;
 use std::slice;
 
-use locklab_compare::FailureMode;
-use locklab_compare::sweep::{Baseline, FAULTY_CLIENT, HEALTHY_CLIENT};
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
 use locklab_history::{Machine, MessageFault};
 use locklab_scenario::{Fault, FaultKind, Scenario};
+use locklab_sweep::{Baseline, FAULTY_CLIENT, FailureMode, HEALTHY_CLIENT};
 
 use crate::placement::placements;
 

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use locklab_checker::{Harm, Target};
-use locklab_compare::FailureMode;
 use locklab_edits::{Design, is_repeatable};
 use locklab_scenario::ResourceStore;
+use locklab_sweep::FailureMode;
 
 use crate::{Assessment, Condition, Trial};
 

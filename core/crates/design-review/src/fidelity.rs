@@ -8,12 +8,12 @@
 //! | A host has one run | It stays down after a crash, because its tick is over. |
 //! | Other timers, waits and queues | The report shows the run with the file's if that fails too, or else names them. |
 
-use locklab_compare::sweep::{FAULTY_CLIENT, HEALTHY_CLIENT};
 use locklab_edits::Design;
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
 use locklab_history::{ClientEvent, EventKind, History, LockEvent};
 use locklab_scenario::{ClientSettings, Fault, FaultKind, Scenario};
+use locklab_sweep::{FAULTY_CLIENT, HEALTHY_CLIENT};
 
 use crate::workload::Workload;
 use crate::{TestBed, Trial};

@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use locklab_checker::{Harm, OutdatedRead};
-use locklab_compare::sweep::{FAULTY_CLIENT, Rejection, RunOutcome, Tally};
-use locklab_compare::{CellResult, CellVerdict, Untested};
 use locklab_edits::Design;
 use locklab_scenario::{Fault, FaultKind};
+use locklab_sweep::{CellResult, CellVerdict, FAULTY_CLIENT, Rejection, RunOutcome, Tally, Untested};
 
 use super::condition::Condition;
 use super::test_case::Premise;

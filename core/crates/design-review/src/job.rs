@@ -1,10 +1,10 @@
 //! Runs a [`Review`] as a [`Job`].
 
 use locklab_api::{AdaptedScenario, Checkpoint, Error, Interim, Job, RunSpec, StopReason, TaskProgress};
-use locklab_compare::FailureMode;
 use locklab_edits::Design;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{Adaptation, ExecutionMode, IgnoredSetting};
+use locklab_sweep::FailureMode;
 use serde::{Deserialize, Serialize};
 
 use crate::report::{Diagnosis, interim};

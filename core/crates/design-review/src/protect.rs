@@ -2,10 +2,10 @@
 
 use locklab_api::replay::Override;
 use locklab_api::{Error, LoadedScenario};
-use locklab_compare::Protection;
 use locklab_edits::{Design, Edit};
 use locklab_locks::LockSpec;
 use locklab_scenario::Scenario;
+use locklab_sweep::Protection;
 
 /// Returns the scenario with the overrides that give its data this protection in a run with `lock`.
 ///

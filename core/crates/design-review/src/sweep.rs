@@ -1,14 +1,15 @@
 //! The ordinary runs of a design under a condition: each fault at each event of each workload's holder.
 
 use locklab_api::replay::ChoiceSpec;
-use locklab_compare::sweep::{Baseline, FAULTY_CLIENT, HEALTHY_CLIENT, Rejection, RunOutcome, Variant};
-use locklab_compare::{FailureMode, Inapplicable, Untested};
 use locklab_edits::fix::TrialRun;
 use locklab_history::History;
 use locklab_history::time::Span;
 use locklab_i18n::Text;
 use locklab_scenario::{Fault, MessageDirection, Milestone, Scenario, Trigger};
 use locklab_simulator::planner::faults;
+use locklab_sweep::{
+    Baseline, FAULTY_CLIENT, FailureMode, HEALTHY_CLIENT, Inapplicable, Rejection, RunOutcome, Untested, Variant,
+};
 
 use super::condition::Condition;
 use super::crowd::Crowd;

@@ -1,13 +1,12 @@
 //! Prepares a [`Design`] for a design review: measures its lease, and builds its workloads.
 
-use locklab_compare::sweep::{LONG_WORK, Setup};
-use locklab_compare::{FailureMode, Timing};
 use locklab_edits::role::{Role, roles};
 use locklab_edits::{Design, LeaseUse};
 use locklab_history::time::Span;
 use locklab_history::{EventKind, History, Margins, Outcome};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::Scenario;
+use locklab_sweep::{FailureMode, LONG_WORK, Setup, Timing};
 
 use super::ending::DeliveryWindow;
 use super::test_case::{TestId, test_cases};

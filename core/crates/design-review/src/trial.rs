@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use locklab_api::replay::ChoiceSpec;
 use locklab_checker::{Harm, Property, Verdict};
-use locklab_compare::sweep::{FAULTY_CLIENT, RunOutcome, SweptWorkload};
 use locklab_edits::fix::TrialRun;
 use locklab_edits::{Design, follow_steps, work_time};
 use locklab_history::time::{Span, Time};
@@ -14,6 +13,7 @@ use locklab_i18n::Text;
 use locklab_locks::LockCategory;
 use locklab_scenario::{Fault, LockSettings, ResourceSettings, Scenario, YEAR};
 use locklab_simulator::{MAX_LONG_RUN_STEPS, Plan, Run, check_run, simulate, simulate_once};
+use locklab_sweep::{FAULTY_CLIENT, RunOutcome, SweptWorkload};
 
 use super::crowd::Crowd;
 use super::test_bed::TestBed;

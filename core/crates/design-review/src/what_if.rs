@@ -4,7 +4,6 @@
 //! duration, so that the reader still knows the picture. Other start times come in only if the harm needs them.
 
 use locklab_checker::RunVerdict;
-use locklab_compare::FailureMode;
 use locklab_edits::Design;
 use locklab_edits::fix::TrialRun;
 use locklab_history::ClientStep;
@@ -12,6 +11,7 @@ use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
 use locklab_scenario::{FailoverMode, Fault, Milestone, Replication, Scenario, Topology, Trigger, main_work};
+use locklab_sweep::FailureMode;
 
 use crate::sweep::follows_read;
 use crate::{Condition, TestBed, Trial};

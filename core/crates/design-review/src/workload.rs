@@ -7,11 +7,6 @@
 //! Other start times are left to the model checker. A [`Baseline`] is the fault-free run of one variant.
 
 use locklab_application::{Reaction, Redelivery};
-use locklab_compare::sweep::{
-    Baseline, FAULTY_CLIENT, FIRST_START, Goal, HEALTHY_CLIENT, LASTING, Rejection, RunOutcome, SweptWorkload, Variant,
-    run_once,
-};
-use locklab_compare::{FailureMode, ROUND_TRIP, Timing};
 use locklab_edits::role::ASSUMED_LATENCY;
 use locklab_edits::{Design, effect_steps, has_lock_cycle, work_time};
 use locklab_history::time::{Span, Time};
@@ -22,6 +17,10 @@ use locklab_locks::LockSpec;
 use locklab_scenario::{ClientSettings, LinkSettings, ResourceSettings, Scenario, Topology};
 use locklab_simulator::planner::Fraction;
 use locklab_simulator::{Plan, REPLICA_TIMEOUT};
+use locklab_sweep::{
+    Baseline, FAULTY_CLIENT, FIRST_START, FailureMode, Goal, HEALTHY_CLIENT, LASTING, ROUND_TRIP, Rejection,
+    RunOutcome, SweptWorkload, Timing, Variant, run_once,
+};
 
 use super::alone::{effects_alone, renewal_period};
 use super::ending::DeliveryWindow;

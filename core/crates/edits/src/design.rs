@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use locklab_application::Reaction;
-use locklab_compare::Mechanism;
 use locklab_history::choices::Choices;
 use locklab_history::time::Span;
 use locklab_history::{ClientStep, History, ResourceKind};
@@ -11,6 +10,7 @@ use locklab_i18n::Text;
 use locklab_locks::{LockSpec, Params};
 use locklab_scenario::{Adaptation, ClientSettings, EditKind, ResourceStore, Scenario, Topology};
 use locklab_simulator::{MAX_LONG_RUN_STEPS, Plan};
+use locklab_sweep::Mechanism;
 
 use super::Edit;
 use super::steps::{is_claim, is_lock, is_unlock};

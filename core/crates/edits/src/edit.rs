@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use locklab_compare::Protection;
 use locklab_history::time::Span;
 use locklab_locks::LockSpec;
 use locklab_scenario::EditKind;
+use locklab_sweep::Protection;
 
 use super::lock_repair::built_in;
 use super::{LockRepair, MisplacedStep};

@@ -1,10 +1,10 @@
 //! The edits that change or replace the lock itself.
 
-use locklab_compare::Protection;
 use locklab_history::wire::LockId;
 use locklab_history::{ClientStep, Guard, Mode};
 use locklab_locks::LockSpec;
 use locklab_scenario::LockSetup;
+use locklab_sweep::Protection;
 
 use super::lock_repair::built_in;
 use super::{Design, keys, steps};

@@ -5,9 +5,9 @@
 use std::sync::Arc;
 
 use locklab_application::Reaction;
-use locklab_compare::Protection;
 use locklab_history::{ClientStep, Guard, Rejects, UpdateRule};
 use locklab_scenario::{ClientSettings, DuplicateCost, ResourceSettings, ResourceStore};
+use locklab_sweep::Protection;
 
 use super::{Design, Edit};
 

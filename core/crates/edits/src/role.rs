@@ -6,11 +6,11 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use locklab_compare::sweep::FIRST_START;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
 use locklab_history::{ClientStep, Machine};
 use locklab_scenario::{ClientSettings, ResourceSettings, Scenario};
+use locklab_sweep::FIRST_START;
 
 use super::Design;
 use super::design::{active_steps, work_time};

@@ -1,11 +1,11 @@
 //! The edits that let the data store protect the data.
 
 use locklab_application::{Reaction, Retry, WorkerPlan};
-use locklab_compare::Protection;
 use locklab_history::{ClientStep, Rejects};
 use locklab_locks::LockSpec;
 use locklab_scenario::{EditKind, ResourceStore, Scenario};
 use locklab_simulator::Plan;
+use locklab_sweep::Protection;
 
 use super::{Design, rows, steps};
 

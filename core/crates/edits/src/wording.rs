@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use locklab_checker::Harm;
-use locklab_compare::Protection;
 use locklab_explain::CauseKind;
 use locklab_history::{CellId, ClientStep, Phase, Rejects, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_locks::{LockParameter, LockSpec, MAX_RENEWALS, RENEW_EVERY, ServerRequirement};
 use locklab_scenario::{Adaptation, ClientSettings, EditKind, ResourceSettings};
+use locklab_sweep::Protection;
 
 use crate::fix::{Fix, Problem, Symptom};
 use crate::{Design, Edit, LockRepair, MisplacedStep};

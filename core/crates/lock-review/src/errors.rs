@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use locklab_api::Error;
-use locklab_compare::FaultSupport;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::FaultType;
+use locklab_sweep::FaultSupport;
 
 pub(super) fn unknown_finding(name: &str) -> Error {
     Error::new(tr!("unknown finding \"{name}\"", name))

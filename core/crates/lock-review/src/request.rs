@@ -2,10 +2,10 @@
 
 use locklab_api::Error;
 use locklab_api::replay::Override;
-use locklab_compare::FailureMode;
 use locklab_history::time::Span;
 use locklab_locks::{Implementation, LockSpec, ServerRequirement};
 use locklab_scenario::{FaultType, ServerLimits, parse_custom_lock};
+use locklab_sweep::FailureMode;
 use serde::{Deserialize, Serialize};
 
 use super::acceptance::check_accepted;

@@ -6,10 +6,10 @@ use expect_test::expect;
 use locklab_core::api::explore::{ExploreRequest, explore};
 use locklab_core::api::{self, RunSpec, ScenarioSource};
 use locklab_core::checker::{Property, Report, RunVerdict, check};
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{DesignReport, DesignRequest, Verdict, review_design};
 use locklab_core::history::{Access, CellId, ClientEvent, ClientStep, Effect, EventKind, History, Outcome};
 use locklab_core::scenario::set;
+use locklab_core::sweep::FailureMode;
 use proptest::sample::select;
 use proptest::test_runner::TestRunner;
 

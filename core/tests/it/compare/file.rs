@@ -3,9 +3,9 @@
 use locklab_core::Language;
 use locklab_core::api::RunSpec;
 use locklab_core::api::compare::CompareReport;
-use locklab_core::compare::{CellVerdict, FailureMode};
 use locklab_core::design_review::{CompareRequest, ComparedWorkload, DesignRequest, Verdict, review_design};
 use locklab_core::scenario::library;
+use locklab_core::sweep::{CellVerdict, FailureMode};
 use locklab_core::time::Span;
 use locklab_core::view::document::{Document, Extent};
 

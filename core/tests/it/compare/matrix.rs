@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use locklab_core::application::Reaction;
 use locklab_core::checker::{Property, check};
 use locklab_core::choices::Choices;
-use locklab_core::compare::{CellResult, CellVerdict, FailureMode, Mechanism, Protection, mechanisms};
 use locklab_core::design_review::{CompareRequest, ComparedWorkload};
 use locklab_core::history::{ClientStep, EventKind, FaultEvent, Guard, History, Machine, MessageFault};
 use locklab_core::scenario::{Fault, FaultKind, MessageDirection, ResourceStore, Scenario, library};
 use locklab_core::search::{Search, SearchAnswer};
 use locklab_core::simulator::parse_budget;
+use locklab_core::sweep::{CellResult, CellVerdict, FailureMode, Mechanism, Protection, mechanisms};
 use locklab_core::time::Span;
 use locklab_core::{locks, simulator};
 

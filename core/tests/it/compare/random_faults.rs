@@ -4,9 +4,9 @@
 
 use locklab_core::checker::check;
 use locklab_core::choices::Choices;
-use locklab_core::compare::{CellVerdict, FailureMode, Mechanism, Protection, main_mechanisms};
 use locklab_core::history::{ClientEvent, EventKind, History, Outcome};
 use locklab_core::locks::ServerRequirement;
+use locklab_core::sweep::{CellVerdict, FailureMode, Mechanism, Protection, main_mechanisms};
 use locklab_core::time::Span;
 use locklab_core::{ClientId, simulator};
 use proptest::prelude::*;

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use locklab_core::api::{Job, run_job};
 use locklab_core::checker::{self, Property};
 use locklab_core::choices::Choices;
-use locklab_core::compare::FailureMode;
 use locklab_core::history::{ClientStep, Guard, History, Machine, Margins, RenewalMargin};
 use locklab_core::lock_review::{ReviewJob, ReviewRequest, ReviewedLock};
 use locklab_core::scenario::{
@@ -15,6 +14,7 @@ use locklab_core::scenario::{
 };
 use locklab_core::simulator::planner::{Activity, ClientPhase, InjectionPoint, faults, injection_points};
 use locklab_core::simulator::{self, Plan};
+use locklab_core::sweep::FailureMode;
 use locklab_core::time::Span;
 use locklab_core::{ClientId, NodeId, Override, Reaction, find_lock};
 

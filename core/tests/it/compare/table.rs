@@ -2,11 +2,11 @@
 
 use locklab_core::api::compare::{CompareCell, CompareReport};
 use locklab_core::api::{self, CheckedRun, Error, Job, RunSpec, ScenarioSource, StopReason, run_job};
-use locklab_core::compare::{
-    CellResult, CellVerdict, FailureMode, Inapplicable, Unmodelled, Untested, main_mechanisms, mechanisms,
-};
 use locklab_core::design_review::{CompareJob, CompareRequest, ComparedWorkload, LockSelector, STANDARD_WORKLOAD};
 use locklab_core::i18n::Language;
+use locklab_core::sweep::{
+    CellResult, CellVerdict, FailureMode, Inapplicable, Unmodelled, Untested, main_mechanisms, mechanisms,
+};
 use locklab_core::time::Span;
 use locklab_core::view::document::Document;
 
@@ -336,7 +336,7 @@ fn verdicts_do_not_depend_on_the_scale_of_the_ttl() {
 
 #[test]
 fn protections_keep_their_names_in_json() {
-    use locklab_core::compare::Protection;
+    use locklab_core::sweep::Protection;
 
     let json = r#"["nothing","unique-key","script"]"#;
     let protections: [Protection; 3] = serde_json::from_str(json).unwrap();

@@ -2,11 +2,11 @@
 
 use expect_test::{Expect, expect};
 use locklab_core::api::{Job, RunSpec, ScenarioSource, run_job};
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{Budget, Condition, DesignJob, DesignRequest, TestBed, Verdict, review_design};
 use locklab_core::edits::{Edit, LockRepair, MisplacedStep};
 use locklab_core::lock_review::{ReviewJob, ReviewRequest, ReviewedLock};
 use locklab_core::scenario::{Scenario, Starter};
+use locklab_core::sweep::FailureMode;
 
 use crate::design_review::designs::{ORDERS, scenario};
 use crate::design_review::search::{assert_answers, best_under, design, edits, file, review, system, text, with_crash};

@@ -1,10 +1,10 @@
 //! A review against a baseline: changes to designs, each with the answer that was written before it was run.
 
 use locklab_core::api::{Job, RunSpec, StopReason, run_job};
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::Change::{self, Better, BetterAndWorse, Same, Worse};
 use locklab_core::design_review::{BaselineJob, BaselineReport, BaselineRequest, Budget, Condition};
 use locklab_core::scenario::Scenario;
+use locklab_core::sweep::FailureMode;
 
 use crate::design_review::search::design;
 

@@ -3,11 +3,11 @@
 use expect_test::expect;
 use locklab_core::api::RunSpec;
 use locklab_core::checker::Harm;
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{Budget, Condition, DesignReport, DesignRequest, TestBed, Verdict, review_design};
 use locklab_core::edits::Edit;
 use locklab_core::history::Phase;
 use locklab_core::scenario::{Scenario, set};
+use locklab_core::sweep::FailureMode;
 
 use crate::design_review::search::{assert_answers, best_under, design, file, system, text, verdict};
 

@@ -2,12 +2,12 @@
 
 use locklab_core::api::{self, Error, RunSpec, ScenarioSource};
 use locklab_core::checker::RunVerdict;
-use locklab_core::compare::{CellVerdict, FailureMode, Protection};
 use locklab_core::design_review::{Condition, DesignCell, DesignRequest, TestBed, review_design};
 use locklab_core::edits::{Design, Edit};
 use locklab_core::guards::Guard;
 use locklab_core::scenario::{Scenario, format_faults};
 use locklab_core::simulator::Plan;
+use locklab_core::sweep::{CellVerdict, FailureMode, Protection};
 use locklab_core::{ReplayCode, find_lock};
 
 pub const ORDERS: &str = include_str!("../../../../docs/examples/orders.toml");

@@ -2,11 +2,11 @@
 
 use locklab_core::api::{self, RunSpec, ScenarioSource};
 use locklab_core::checker::{Harm, RunVerdict};
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{DesignReport, DesignRequest, TestBed, Verdict, review_design};
 use locklab_core::edits::Edit;
 use locklab_core::edits::fix::{Problem, TrialRun, find_for_run};
 use locklab_core::scenario::library;
+use locklab_core::sweep::FailureMode;
 
 use super::one_verdict::{input, review_under, scope, with};
 use super::search::{design, edits, offered_edits, system};

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use expect_test::{expect, expect_file};
 use locklab_core::Language;
-use locklab_core::compare::Protection;
 use locklab_core::design_review::DesignCode;
 use locklab_core::edits::{Design, Edit, LockRepair, wording};
 use locklab_core::guards::Guard;
 use locklab_core::history::ClientStep;
 use locklab_core::scenario::{Scenario, library};
+use locklab_core::sweep::Protection;
 use locklab_core::time::Span;
 use locklab_core::view::document::{Document, Extent};
 

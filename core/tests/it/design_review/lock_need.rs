@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use locklab_core::api::RunSpec;
 use locklab_core::checker::{Harm, Property, check};
 use locklab_core::choices::Choices;
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{Budget, DesignReport, DesignRequest, TestBed, review_design};
 use locklab_core::locks::Unreliability;
 use locklab_core::scenario::{Scenario, set};
 use locklab_core::search::{Arrivals, Search, SearchAnswer, SearchOptions};
 use locklab_core::simulator::{FaultBudget, FaultClass};
+use locklab_core::sweep::FailureMode;
 use proptest::sample::select;
 use proptest::test_runner::TestRunner;
 

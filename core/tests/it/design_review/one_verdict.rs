@@ -4,12 +4,12 @@ use locklab_core::ReplayCode;
 use locklab_core::api::compare::CompareCell;
 use locklab_core::api::{self, Error, RunSpec, ScenarioSource, parse_overrides};
 use locklab_core::checker::RunVerdict;
-use locklab_core::compare::{CellVerdict, FailureMode};
 use locklab_core::design_review::{
     Budget, Condition, DesignCell, DesignReport, DesignRequest, TestBed, Verdict, review_design, what_if,
 };
 use locklab_core::edits::Design;
 use locklab_core::scenario::{FaultKind, Starter};
+use locklab_core::sweep::{CellVerdict, FailureMode};
 
 macro_rules! input {
     ($name:literal) => {

@@ -2,10 +2,10 @@
 
 use locklab_core::api::{self, RunSpec, ScenarioSource};
 use locklab_core::checker::{Harm, RunVerdict, Target};
-use locklab_core::compare::{CellVerdict, FailureMode};
 use locklab_core::design_review::{Budget, Condition, DesignReport, DesignRequest, TestBed, Verdict, review_design};
 use locklab_core::edits::Design;
 use locklab_core::history::{EventKind, FaultEvent};
+use locklab_core::sweep::{CellVerdict, FailureMode};
 use locklab_core::view::RowDetail;
 use locklab_core::view::document::Document;
 use locklab_core::{Language, simulator};

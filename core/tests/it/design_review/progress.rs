@@ -1,9 +1,9 @@
 //! What a design review shows while it runs: its progress, and its provisional answer.
 
 use locklab_core::api::{Interim, Job, RunSpec};
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{Budget, DesignJob, DesignReport, DesignRequest};
 use locklab_core::scenario::Scenario;
+use locklab_core::sweep::FailureMode;
 
 use crate::design_review::designs::scenario;
 use crate::design_review::search::design;

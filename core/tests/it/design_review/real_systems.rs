@@ -1,10 +1,10 @@
 //! What a report assumes of a real database, and what it prints for one.
 
 use locklab_core::api::{self, CheckedRun, RunSpec, ScenarioSource};
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{Budget, DesignReport, DesignRequest, Verdict, review_design};
 use locklab_core::history::{Access, EventKind};
 use locklab_core::locks::{self, ServerRequirement};
+use locklab_core::sweep::FailureMode;
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::ClientId;
 

@@ -3,9 +3,9 @@
 use expect_test::expect;
 use locklab_core::Language;
 use locklab_core::api::{self, RunSpec, ScenarioSource};
-use locklab_core::compare::FailureMode::{self, CrashHolding, Pause};
 use locklab_core::design_review::{Budget, Condition, DesignReport, DesignRequest, Verdict, review_design};
 use locklab_core::scenario::{Scenario, Starter};
+use locklab_core::sweep::FailureMode::{self, CrashHolding, Pause};
 
 use super::baseline::compare;
 use super::search::{design, remedies, text};

@@ -1,8 +1,8 @@
 //! What a design review says on a screen.
 
 use locklab_core::api::{RunSpec, ScenarioSource};
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{Budget, DesignRequest, review_design};
+use locklab_core::sweep::FailureMode;
 
 use crate::design_review::designs::scenario;
 use crate::design_review::search::text;

@@ -3,9 +3,9 @@
 use expect_test::expect;
 use locklab_core::api::{RunSpec, ScenarioSource};
 use locklab_core::checker::{Property, check};
-use locklab_core::compare::FailureMode::{self, CommandDelete, CrashHolding, Pause};
 use locklab_core::design_review::{Budget, DesignReport, DesignRequest, review_design};
 use locklab_core::scenario::Scenario;
+use locklab_core::sweep::FailureMode::{self, CommandDelete, CrashHolding, Pause};
 use locklab_core::time::Span;
 
 use crate::design_review::search::{design, file, remedies, system};

@@ -3,7 +3,6 @@
 use expect_test::{Expect, expect};
 use locklab_core::Language;
 use locklab_core::api::{Job, RunSpec, ScenarioSource, StopReason, run_job};
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{
     Budget, DesignJob, DesignReport, DesignRequest, Review, Scope, Stage, TestBed, Verdict, review_design,
 };
@@ -11,6 +10,7 @@ use locklab_core::edits::fix::{Remedy, TABLE};
 use locklab_core::edits::{Design, Edit};
 use locklab_core::history::wire::ClientId;
 use locklab_core::scenario::{Fault, FaultKind, FaultTime, Milestone, Scenario};
+use locklab_core::sweep::FailureMode;
 use locklab_core::view::document::{Document, Extent};
 
 use crate::design_review::designs::scenario;

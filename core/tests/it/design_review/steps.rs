@@ -2,11 +2,11 @@
 
 use locklab_core::api::{self, RunSpec};
 use locklab_core::checker::{Harm, Property, check};
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{Condition, StepKind, TestBed};
 use locklab_core::edits::Edit;
 use locklab_core::history::{ClientStep, History};
 use locklab_core::scenario::Scenario;
+use locklab_core::sweep::FailureMode;
 use locklab_core::time::{Span, Time};
 
 use crate::design_review::search::{design, review, system, text};

@@ -4,9 +4,9 @@
 
 use locklab_core::checker::check;
 use locklab_core::choices::Choices;
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{Condition, TestBed};
 use locklab_core::scenario::Scenario;
+use locklab_core::sweep::FailureMode;
 use proptest::sample::{select, subsequence};
 use proptest::test_runner::TestRunner;
 use toml_edit::{Array, ArrayOfTables, DocumentMut, Item, Table, value};

@@ -4,12 +4,12 @@ use expect_test::{expect, expect_file};
 use locklab_core::api::{self, RunSpec, ScenarioSource};
 use locklab_core::catalog::MAIN_SCENARIOS;
 use locklab_core::checker::UnusedReason;
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{
     Budget, Condition, DesignCode, DesignReport, DesignRequest, Stage, StepKind, TestBed, Verdict, review_design,
 };
 use locklab_core::edits::Edit;
 use locklab_core::scenario::{Scenario, Starter, library, set};
+use locklab_core::sweep::FailureMode;
 
 use crate::design_review::search::{self, answer, design, edits, file, review_through, system, text};
 

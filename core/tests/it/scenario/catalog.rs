@@ -2,10 +2,10 @@
 
 use locklab_core::api::ScenarioSource;
 use locklab_core::catalog::Topic;
-use locklab_core::compare::Protection;
 use locklab_core::lock_review::check_accepted;
 use locklab_core::locks;
 use locklab_core::scenario::Scenario;
+use locklab_core::sweep::Protection;
 
 /// Its client has a step for every milestone.
 const SCENARIO: &str = r#"title = "names"

@@ -2,11 +2,11 @@
 
 use locklab_core::api::{Job, run_job};
 use locklab_core::catalog::Topic;
-use locklab_core::compare::FailureMode;
 use locklab_core::explain::CauseKind;
 use locklab_core::lock_review::{ReviewExtent, ReviewJob, ReviewRequest, ReviewedLock};
 use locklab_core::scenario::{FaultType, Scenario, library};
 use locklab_core::simulator::{FaultClass, parse_budget};
+use locklab_core::sweep::FailureMode;
 
 fn trials(filter: &str) -> Vec<String> {
     let request =

@@ -2,11 +2,11 @@
 
 use locklab_core::api::{self, CheckedRun, RunSpec, ScenarioSource};
 use locklab_core::checker::RunVerdict;
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{DesignRequest, Verdict, review_design};
 use locklab_core::edits::{Design, Edit};
 use locklab_core::find_lock;
 use locklab_core::scenario::{LockSetup, Scenario};
+use locklab_core::sweep::FailureMode;
 use locklab_core::time::Span;
 
 use crate::design_review::search::text;

@@ -3,10 +3,10 @@
 use std::panic::catch_unwind;
 
 use locklab_core::api::{self, RunSpec, ScenarioSource};
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{Budget, DesignRequest, review_design};
 use locklab_core::edits::Edit;
 use locklab_core::scenario::{Scenario, set};
+use locklab_core::sweep::FailureMode;
 use locklab_core::view::document::Document;
 use proptest::sample::select;
 use proptest::test_runner::TestRunner;

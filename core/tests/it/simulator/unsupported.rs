@@ -4,7 +4,6 @@ use locklab_core::api::explore::{ExploreJob, ExploreRequest};
 use locklab_core::api::{Job, RunSpec, ScenarioSource, run_job};
 use locklab_core::checker::Property;
 use locklab_core::choices::Choices;
-use locklab_core::compare::FailureMode;
 use locklab_core::design_review::{CompareRequest, LockSelector};
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::Scenario;
@@ -12,6 +11,7 @@ use locklab_core::search::{Search, SearchAnswer, SearchProgress};
 use locklab_core::servers::redis::Version;
 use locklab_core::simulator;
 use locklab_core::simulator::parse_budget;
+use locklab_core::sweep::FailureMode;
 
 use crate::support;
 

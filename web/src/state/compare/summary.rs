@@ -4,8 +4,8 @@
 //! test repeats the runs.
 
 use locklab_core::api::compare::{CompareCell, CompareReport};
-use locklab_core::compare::CellVerdict;
 use locklab_core::i18n::Language;
+use locklab_core::sweep::CellVerdict;
 use locklab_core::tr;
 use locklab_core::view::ResultMark;
 use locklab_core::view::document::{Document, Embedding, Inline, TextTone};

@@ -4,11 +4,11 @@
 //! and last the faults of the buttons.
 
 use locklab_core::api::{Error, RunSpec, ScenarioSource};
-use locklab_core::compare::Protection;
 use locklab_core::edits::Design;
 use locklab_core::locks::{self, LockParameter, LockSpec};
 use locklab_core::replay::Override;
 use locklab_core::scenario::Scenario;
+use locklab_core::sweep::Protection;
 use locklab_core::time::Span;
 use locklab_core::tr;
 use serde::{Deserialize, Serialize};

@@ -1,12 +1,12 @@
 //! What keeps a late write out: the choices of the timeline's second menu.
 
-use locklab_core::compare::Protection;
 use locklab_core::edits::Design;
 use locklab_core::history::{ClientStep, Guard};
 use locklab_core::i18n::Text;
 use locklab_core::locks;
 use locklab_core::scenario::{LockSetup, Scenario};
 use locklab_core::simulator::Plan;
+use locklab_core::sweep::Protection;
 use locklab_core::tr;
 
 /// A check of a write.

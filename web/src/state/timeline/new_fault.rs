@@ -1,10 +1,10 @@
 //! The faults that the user can ask for: by a "What if?" button, or at a chosen place on a lane.
 
-use locklab_core::compare::FailureMode;
 use locklab_core::history::{Machine, MessageFault};
 use locklab_core::i18n::Text;
 use locklab_core::locks::ServerRequirement;
 use locklab_core::scenario::{FaultKind, FaultTime, MessageDirection, Persistence, ResourceStore, Scenario, main_work};
+use locklab_core::sweep::FailureMode;
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
 use locklab_core::wire::{ClientId, NodeId};

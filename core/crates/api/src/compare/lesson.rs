@@ -1,7 +1,7 @@
 //! The first line of a comparison's report, which says what its cells have in common. It names no winner.
 
-use locklab_compare::{CellVerdict, FailureMode, Protection, Untested};
 use locklab_i18n::{Text, tr};
+use locklab_sweep::{CellVerdict, FailureMode, Protection, Untested};
 use locklab_view::document::{Inline, TextTone};
 
 use super::{CompareReport, CompareRow};

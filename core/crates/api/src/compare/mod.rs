@@ -8,10 +8,10 @@ mod price;
 mod tables;
 pub use tables::{CellStyle, tone};
 
-use locklab_compare::{CellResult, CellVerdict, FailureMode, Mechanism, Price, Protection, Timing, Untested};
 use locklab_history::time::Span;
 use locklab_i18n::Text;
 use locklab_locks::LockSpec;
+use locklab_sweep::{CellResult, CellVerdict, FailureMode, Mechanism, Price, Protection, Timing, Untested};
 use locklab_view::document::Inline;
 use serde::{Deserialize, Serialize};
 

@@ -1,8 +1,8 @@
 //! The table of what each mechanism of a comparison costs.
 
-use locklab_compare::{Price, Servers};
 use locklab_history::time::{Rounded, Span};
 use locklab_i18n::{Text, tr};
+use locklab_sweep::{Price, Servers};
 use locklab_view::document::{Document, Inline, Table, TextTone};
 
 use super::tables::{group, label};

@@ -3,10 +3,10 @@
 //! Like is compared with like, so a lock alone never shares a table with a lock that has a check behind it. Nothing is
 //! added up: the faults are neither equally likely nor equally harmful.
 
-use locklab_compare::{CellVerdict, FailureMode, Protection, Untested};
 use locklab_history::Guard;
 use locklab_i18n::{Text, tr};
 use locklab_locks::{LockSpec, ServerRequirement};
+use locklab_sweep::{CellVerdict, FailureMode, Protection, Untested};
 use locklab_view::document::{Document, Inline, Table, TextTone};
 
 use super::{CompareCell, CompareReport, CompareRow};

@@ -1,10 +1,10 @@
 //! The report of one scenario with several locks.
 
-use locklab_compare::Usage;
 use locklab_history::time::Rounded;
 use locklab_history::{Event, EventKind, Guard};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::Adaptation;
+use locklab_sweep::Usage;
 use locklab_view::document::{Document, Inline, Table, TextTone};
 use locklab_view::{Ladder, LadderRow, ResultMark};
 

@@ -7,11 +7,10 @@ mod report;
 pub use report::BaselineReport;
 
 use locklab_api::{Checkpoint, Error, Job, RunSpec, StopReason, TaskProgress};
-use locklab_compare::FailureMode;
-use locklab_compare::sweep::FAULTY_CLIENT;
 use locklab_edits::Design;
 use locklab_i18n::tr;
 use locklab_scenario::{Fault, FaultTime, Milestone, Scenario};
+use locklab_sweep::{FAULTY_CLIENT, FailureMode};
 
 use crate::adjustment::Adjustment;
 use crate::expected::Expected;

@@ -2,9 +2,9 @@
 
 use locklab_api::StopReason;
 use locklab_checker::Harm;
-use locklab_compare::CellVerdict;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
+use locklab_sweep::CellVerdict;
 use locklab_view::RowDetail;
 use locklab_view::document::{Document, Table, TextTone};
 use serde::Serialize;

@@ -2,11 +2,11 @@
 
 use locklab_api::compare::CompareCell;
 use locklab_checker::Harm;
-use locklab_compare::{CellResult, CellVerdict, FailureMode, Inapplicable, Unmodelled, Untested, WorstRun};
 use locklab_edits::Design;
 use locklab_i18n::{Text, tr};
 use locklab_locks::ServerRequirement;
 use locklab_scenario::format_faults;
+use locklab_sweep::{CellResult, CellVerdict, FailureMode, Inapplicable, Unmodelled, Untested, WorstRun};
 
 use super::CompareRequest;
 use super::threshold::threshold;

@@ -13,11 +13,11 @@ use std::collections::BTreeSet;
 
 use locklab_api::compare::{CompareCell, CompareReport, CompareRow, ComparedFile};
 use locklab_api::{Checkpoint, Error, Job, Shard, StopReason, TaskProgress, inconsistent_shards};
-use locklab_compare::{CellResult, CellVerdict, FailureMode, Price, Timing, Untested};
 use locklab_edits::Design;
 use locklab_edits::wording::design_name;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
+use locklab_sweep::{CellResult, CellVerdict, FailureMode, Price, Timing, Untested};
 use serde::{Deserialize, Serialize};
 
 use self::cell::Tests;

@@ -1,8 +1,8 @@
 //! What to compare.
 
 use locklab_api::{Error, RunSpec, ScenarioSource, parse_overrides};
-use locklab_compare::{FailureMode, Price, Protection, Timing};
 use locklab_history::time::Span;
+use locklab_sweep::{FailureMode, Price, Protection, Timing};
 use serde::{Deserialize, Serialize};
 
 /// The built-in scenario that is compared if the user names none.

@@ -2,13 +2,13 @@
 
 use locklab_api::compare::CompareRow;
 use locklab_api::{Error, LoadedScenario};
-use locklab_compare::{CellVerdict, FailureMode, Mechanism, Protection};
 use locklab_edits::wording::design_name;
 use locklab_edits::{Design, Edit};
 use locklab_history::{ClientStep, Guard};
 use locklab_i18n::{Text, tr};
 use locklab_locks::{LockSpec, ServerRequirement};
 use locklab_scenario::{ResourceStore, Topology};
+use locklab_sweep::{CellVerdict, FailureMode, Mechanism, Protection};
 
 use super::{CompareRequest, LockSelector};
 use crate::protect::protected;
@@ -20,7 +20,7 @@ pub(super) fn designs(request: &CompareRequest) -> Result<(Design, Vec<Design>),
     let spec = request.spec()?;
     let own = DesignJob::new(&DesignRequest::new(spec.clone()))?.design().without_faults();
     let (loaded, _) = spec.load()?;
-    let usual = if request.has_all_locks { locklab_compare::mechanisms() } else { locklab_compare::main_mechanisms() };
+    let usual = if request.has_all_locks { locklab_sweep::mechanisms() } else { locklab_sweep::main_mechanisms() };
     let others = match &request.locks[..] {
         [] => usual.iter().filter_map(|mechanism| if_suitable(&own, mechanism)).collect(),
         named => named.iter().map(|lock| as_named(&own, lock, &loaded)).collect::<Result<Vec<Design>, Error>>()?,

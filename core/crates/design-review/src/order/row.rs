@@ -5,13 +5,12 @@
 //! other side, so a result can be both.
 
 use locklab_checker::{Harm, RunVerdict, Target};
-use locklab_compare::sweep::FAULTY_CLIENT;
-use locklab_compare::{CellVerdict, FailureMode, Inapplicable};
 use locklab_edits::Design;
 use locklab_history::time::Span;
 use locklab_history::{Machine, RenewalMargin};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::FaultKind;
+use locklab_sweep::{CellVerdict, FAULTY_CLIENT, FailureMode, Inapplicable};
 use serde::Serialize;
 
 use super::standing::{Side, Tested, is_much_smaller};

@@ -2,7 +2,6 @@
 //!
 //! They follow from what a design has, and not only from its edits, so a design that stays has them too.
 
-use locklab_compare::Protection;
 use locklab_edits::Design;
 use locklab_edits::wording::assumption;
 use locklab_history::time::Span;
@@ -11,6 +10,7 @@ use locklab_history::{ClientStep, Rejects};
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
 use locklab_scenario::{DuplicateCost, EditKind, FaultKind, ResourceStore, StatedKeys, Topology};
+use locklab_sweep::Protection;
 
 use super::wording::{data_name, lock_server};
 use crate::{Review, TestBed};

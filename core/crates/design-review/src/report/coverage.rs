@@ -1,12 +1,12 @@
 //! Says what the tests of a design covered.
 
-use locklab_compare::FailureMode;
 use locklab_edits::Design;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::Topology;
 use locklab_scenario::{Persistence, StatedKeys};
 use locklab_simulator::Plan;
+use locklab_sweep::FailureMode;
 
 use super::risk::mode_names;
 use super::wording::{database_name, join_with_or, list};

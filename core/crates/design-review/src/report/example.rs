@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use locklab_api::{CheckedRun, LoadedScenario};
 use locklab_checker::Property;
-use locklab_compare::FailureMode;
 use locklab_edits::wording::join_with_and;
 use locklab_edits::{Design, work_time};
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{ClientSettings, FaultKind, ResourceSettings, Scenario};
+use locklab_sweep::FailureMode;
 use locklab_view::Scene;
 
 use super::risk::harm_phrase;

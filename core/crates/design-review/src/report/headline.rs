@@ -1,11 +1,11 @@
 //! The first and last line of a review: the verdict on the design as it is, and the harm.
 
-use locklab_compare::FailureMode;
 use locklab_edits::Design;
 use locklab_history::ResourceKind;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::DuplicateCost;
 use locklab_simulator::Plan;
+use locklab_sweep::FailureMode;
 use locklab_view::document::TextTone;
 
 use super::margins::tolerated_pause;

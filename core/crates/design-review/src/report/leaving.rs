@@ -1,10 +1,10 @@
 //! The choice to leave a design as it is.
 
 use locklab_checker::RunVerdict;
-use locklab_compare::FailureMode;
 use locklab_edits::fix::Problem;
 use locklab_explain::Cause;
 use locklab_i18n::{Text, tr};
+use locklab_sweep::FailureMode;
 
 use super::margins::{job_margin, pause_margin, schedule_margins};
 use super::risk::all_risks;

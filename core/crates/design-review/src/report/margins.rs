@@ -1,10 +1,10 @@
 //! Describes the margins of a lease: the pauses, work and clock jumps that it survives.
 
-use locklab_compare::FailureMode;
 use locklab_edits::{Design, LeaseUse};
 use locklab_history::time::Span;
 use locklab_history::{Machine, Margins, RenewalMargin};
 use locklab_i18n::{Text, tr};
+use locklab_sweep::FailureMode;
 
 use super::wording::paragraph;
 use crate::expected::Expected;

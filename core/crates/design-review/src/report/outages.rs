@@ -1,9 +1,9 @@
 //! Lists what keeps the clients of a design from working.
 
 use locklab_checker::Harm;
-use locklab_compare::FailureMode;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
+use locklab_sweep::FailureMode;
 
 use super::wording::{list, title, titles};
 use crate::{Assessment, Condition, ConditionResult};

@@ -1,7 +1,6 @@
 //! What can still happen to the advised design, and the finer limits of its tests.
 
 use locklab_checker::Harm;
-use locklab_compare::CellVerdict;
 use locklab_edits::fix::{Problem, Symptom, TrialRun, find_for_run};
 use locklab_edits::role::roles;
 use locklab_edits::wording::instructions;
@@ -9,6 +8,7 @@ use locklab_edits::{Design, Edit, LockRepair, MisplacedStep};
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::ResourceStore;
+use locklab_sweep::CellVerdict;
 
 use super::risk::{all_risks, fault_names, lock_failure_phrase};
 use super::wording::{database_name, list, paragraph, title};

@@ -1,13 +1,13 @@
 //! Says which faults can do which harm to a design, in the file's names and the task's words.
 
 use locklab_checker::{Harm, Property, Target};
-use locklab_compare::FailureMode;
 use locklab_edits::Design;
 use locklab_edits::wording::join_with_and;
 use locklab_history::time::Span;
 use locklab_history::{MessageFault, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{FaultKind, ResourceSettings, Scenario};
+use locklab_sweep::FailureMode;
 
 use super::margins::tolerated_pause;
 use super::wording::{data_name, join_with_or, list, lock_server};

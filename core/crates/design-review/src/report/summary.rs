@@ -3,7 +3,6 @@
 use locklab_api::replay::Checksum;
 use locklab_api::{Error, LoadedScenario, PreparedRun, StopReason};
 use locklab_checker::{Harm, OutdatedRead};
-use locklab_compare::CellResult;
 use locklab_edits::fix::TrialRun;
 use locklab_edits::wording::design_name;
 use locklab_edits::{Design, Edit};
@@ -12,6 +11,7 @@ use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{DuplicateCost, StatedKeys};
 use locklab_simulator::MAX_LONG_RUN_STEPS;
+use locklab_sweep::CellResult;
 use serde::Serialize;
 
 use super::slides;

@@ -1,8 +1,8 @@
 //! The table of all results of a design review.
 
 use locklab_api::compare::tone;
-use locklab_compare::CellVerdict;
 use locklab_i18n::tr;
+use locklab_sweep::CellVerdict;
 use locklab_view::document::{Inline, Table, TextTone};
 
 use super::{DesignCell, DesignReport};

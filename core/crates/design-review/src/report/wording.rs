@@ -1,9 +1,9 @@
 //! Names and lists that several parts of a design review share.
 
-use locklab_compare::FailureMode;
 use locklab_edits::Design;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{ResourceSettings, Topology};
+use locklab_sweep::FailureMode;
 
 use crate::{Assessment, Condition, ConditionResult};
 

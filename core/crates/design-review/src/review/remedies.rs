@@ -7,11 +7,11 @@
 use std::collections::VecDeque;
 use std::ops::ControlFlow::Continue;
 
-use locklab_compare::FailureMode;
 use locklab_edits::fix::{Caveat, Fix, Problem};
 use locklab_history::time::Span;
 use locklab_i18n::Text;
 use locklab_scenario::{EditKind, FaultKind};
+use locklab_sweep::FailureMode;
 
 use super::attempt::{Attempt, Joining, Lookup};
 use super::pending::{Resumable, wait_for};

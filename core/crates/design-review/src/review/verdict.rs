@@ -1,7 +1,7 @@
 //! What the tests of a design add up to.
 
-use locklab_compare::sweep::FAULTY_CLIENT;
 use locklab_scenario::{FaultKind, ResourceSettings};
+use locklab_sweep::FAULTY_CLIENT;
 use serde::Serialize;
 
 use super::Review;

@@ -3,11 +3,11 @@
 //! They would make every run and every search larger, so a test gets them only if it needs them. The run with them then
 //! takes the place of the one without.
 
-use locklab_compare::sweep::{FAULTY_CLIENT, RunOutcome};
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
 use locklab_history::{ClientStep, Machine};
 use locklab_scenario::{ClientSettings, Fault, FaultKind, Scenario};
+use locklab_sweep::{FAULTY_CLIENT, RunOutcome};
 
 use super::rival::{Pairing, has_one_operation};
 

@@ -1,12 +1,12 @@
 //! The changes that the table of remedies names. Each sizes an [`Edit`] for the design at hand.
 
 use locklab_application::Reaction;
-use locklab_compare::Protection;
 use locklab_history::time::Span;
 use locklab_history::{ClientEvent, EventKind, Guard, History, LockEvent, LockFailure, UpdateRule};
 use locklab_i18n::{Message, Text, msg, tr};
 use locklab_locks::ServerRequirement;
 use locklab_scenario::{ClientSettings, ResourceStore};
+use locklab_sweep::Protection;
 
 use crate::{Design, Edit, LockRepair, MisplacedStep, contention, lease};
 

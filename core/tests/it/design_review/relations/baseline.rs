@@ -1,9 +1,9 @@
 //! What must hold of a comparison between a generated design and a random edit of it.
 
 use locklab_core::api::RunSpec;
-use locklab_core::compare::FailureMode::{self, CrashHolding, CrashMidCall, Error, Pause};
 use locklab_core::design_review::{Change, Condition, DesignJob, DesignRequest, review_design};
 use locklab_core::edits::Design;
+use locklab_core::sweep::FailureMode::{self, CrashHolding, CrashMidCall, Error, Pause};
 
 use super::generator::{Dice, Spelling, Template};
 use crate::design_review::baseline::{compare, reverse};

@@ -12,12 +12,12 @@ mod generator;
 mod why;
 
 use locklab_core::api::{Job, RunSpec};
-use locklab_core::compare::{CellVerdict, FailureMode};
 use locklab_core::design_review::{
     Budget, DeliveryWindow, DesignJob, DesignRequest, Diagnosis, TestBed, Verdict, review_design,
 };
 use locklab_core::edits::Design;
 use locklab_core::scenario::{Scenario, SkippedRun};
+use locklab_core::sweep::{CellVerdict, FailureMode};
 use locklab_core::time::Span;
 
 use self::faults::Provisos;

@@ -1,0 +1,39 @@
+//! The fault sweep of reviews and comparisons: one fault at each event of the client that holds the lock.
+//!
+//! A [`Mechanism`] is a lock with a protection at the resource, and a [`FailureMode`] is a kind of fault.
+//! `locklab_design_review` makes the workloads. For each workload and failure mode:
+//!
+//! 1. Create a [`Setup`], and make a [`Baseline`] for each choice of start times.
+//! 2. [Repeat](Baseline::run_rescheduled) that run with each of its [injections](Baseline::injections).
+//! 3. Add the outcomes to a [`Tally`], which gives the [`CellResult`].
+
+mod applicability;
+mod baseline;
+mod durations;
+mod failure_mode;
+mod fault_support;
+mod injection;
+mod mechanism;
+mod messages;
+mod outcome;
+mod price;
+mod result;
+mod setup;
+mod tally;
+mod timing;
+mod usage;
+
+pub use baseline::{Baseline, run_once};
+pub use durations::LASTING;
+pub use failure_mode::{FailureMode, UnknownFailureMode};
+pub use fault_support::{FaultSupport, wider_class};
+pub use mechanism::{Mechanism, Protection, UnknownMechanism, main_mechanisms, mechanisms};
+pub use outcome::{FAULTY_CLIENT, Goal, HEALTHY_CLIENT, Rank, RunOutcome};
+pub use price::{Price, Servers};
+pub use result::{CellResult, CellVerdict, Inapplicable, Threshold, Unmodelled, Untested, WorstRun};
+pub use setup::{Rejection, Setup, SweptWorkload, Variant};
+pub use tally::Tally;
+pub use timing::{FIRST_START, LONG_WORK, ROUND_TRIP, Timing};
+pub use usage::Usage;
+
+locklab_i18n::translations!();
