@@ -101,8 +101,9 @@ pub use published::Published;
 #[doc(hidden)]
 pub use {
     locklab_api::replay,
-    locklab_application as application, locklab_audit as audit, locklab_design_review as design_review,
-    locklab_edits as edits, locklab_explain as explain, locklab_guards as guards,
+    locklab_application as application, locklab_audit as audit, locklab_compare as compare,
+    locklab_design_review as design_review, locklab_edits as edits, locklab_explain as explain,
+    locklab_guards as guards,
     locklab_history::{choices, wire},
     locklab_i18n as i18n,
     locklab_i18n::{msg, tr, translations},

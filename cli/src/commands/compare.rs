@@ -2,7 +2,7 @@
 
 use clap::Args;
 use locklab_core::api::{Job, RunSpec, Shard};
-use locklab_core::design_review::{CompareJob, CompareRequest, ComparedWorkload, STANDARD_WORKLOAD};
+use locklab_core::compare::{CompareJob, CompareRequest, ComparedWorkload, STANDARD_WORKLOAD};
 use locklab_core::i18n::Language;
 use locklab_core::sweep::FailureMode;
 use locklab_core::tr;

@@ -2,7 +2,7 @@
 
 use locklab_core::api::Shard;
 use locklab_core::api::explore::ExploreShard;
-use locklab_core::design_review::CompareShard;
+use locklab_core::compare::CompareShard;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 

@@ -4,7 +4,8 @@ use std::fmt;
 use std::path::Path;
 
 use locklab_core::api::{self, LoadedScenario, RunSpec, ScenarioSource};
-use locklab_core::design_review::{LockSelector, with_protection};
+use locklab_core::compare::LockSelector;
+use locklab_core::design_review::with_protection;
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::replay::Override;
 use locklab_core::sweep::Protection;

@@ -1,6 +1,5 @@
-use locklab_core::api::compare::CompareReport;
 use locklab_core::api::{Job, run_job};
-use locklab_core::design_review::{CompareJob, CompareRequest};
+use locklab_core::compare::{CompareJob, CompareReport, CompareRequest};
 use locklab_core::time::Time;
 use locklab_core::view::svg::Detail;
 use locklab_web::{Action, RunComparison, State};

@@ -1,10 +1,9 @@
 //! The "What if?" buttons and "Find a failure".
 
 use expect_test::expect;
-use locklab_core::api::compare::CompareReport;
 use locklab_core::api::{Job as _, RunSpec, ScenarioSource, run_job};
 use locklab_core::checker::RunVerdict;
-use locklab_core::design_review::{CompareJob, CompareRequest, ComparedWorkload, LockSelector};
+use locklab_core::compare::{CompareJob, CompareReport, CompareRequest, ComparedWorkload, LockSelector};
 use locklab_core::history::Guard;
 use locklab_core::scenario::FaultType;
 use locklab_core::sweep::{CellVerdict, FailureMode, Protection};

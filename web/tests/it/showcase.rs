@@ -1,5 +1,5 @@
 use expect_test::expect;
-use locklab_core::api::compare::CompareReport;
+use locklab_core::compare::CompareReport;
 use locklab_core::i18n::Language;
 use locklab_core::sweep::{CellVerdict, FailureMode};
 use locklab_core::view::{Ladder, LadderRow, ResultMark};

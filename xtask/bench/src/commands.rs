@@ -1,7 +1,7 @@
 //! Measures the comparisons, and the largest run that a scenario can ask for.
 
 use locklab_core::api::{Job, RunSpec, ScenarioSource, run, run_job};
-use locklab_core::design_review::{CompareJob, CompareRequest, ComparedWorkload};
+use locklab_core::compare::{CompareJob, CompareRequest, ComparedWorkload};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 use locklab_core::view::document::Document;

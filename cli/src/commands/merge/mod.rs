@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use locklab_core::api::explore::{ExploreJob, ExploreRequest, ExploreShard};
-use locklab_core::design_review::{CompareJob, CompareRequest, CompareShard};
+use locklab_core::compare::{CompareJob, CompareRequest, CompareShard};
 use locklab_core::i18n::Language;
 
 use crate::error::{CliError, Exit};

@@ -1,6 +1,6 @@
 //! Renders a comparison as CSV, with one record per cell.
 
-use locklab_core::api::compare::CompareReport;
+use locklab_core::compare::CompareReport;
 use locklab_core::i18n::{Language, Localize};
 use serde::Serialize;
 

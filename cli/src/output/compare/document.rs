@@ -3,8 +3,9 @@
 //! A *mechanism* is a lock with a check in the store, such as `fenced+fencing`, and a *cell* is its result under one
 //! failure mode.
 
-use locklab_core::api::compare::{CompareCell, CompareReport, CompareRow, tone};
 use locklab_core::api::{CheckedRun, LazyFix};
+use locklab_core::compare::{CompareCell, CompareReport, CompareRow};
+use locklab_core::design_review::tone;
 use locklab_core::i18n::Text;
 use locklab_core::sweep::FailureMode;
 use locklab_core::view::document::{Document, Extent, Priority, TextTone};

@@ -3,7 +3,7 @@
 mod csv;
 mod document;
 
-use locklab_core::api::compare::{CompareReport, CompareRow};
+use locklab_core::compare::{CompareReport, CompareRow};
 use locklab_core::i18n::Language;
 
 use super::data;

@@ -12,7 +12,6 @@
 //! # Ok::<(), locklab_api::Error>(())
 //! ```
 
-pub mod compare;
 pub mod explore;
 pub use explore::explore;
 mod fault_clause;

@@ -10,7 +10,8 @@ use crate::Condition;
 
 /// How the clients' steps must change before a failure mode can be tested.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Adjustment {
+pub enum Adjustment {
+    /// They stay as they are.
     None,
     /// The work takes at least this long.
     SlowWork(Span),

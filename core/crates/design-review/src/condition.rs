@@ -121,7 +121,7 @@ impl Condition {
     }
 
     /// Returns the failure mode, if this is one.
-    pub(super) fn mode(self) -> Option<FailureMode> {
+    pub fn mode(self) -> Option<FailureMode> {
         if let Condition::Mode(mode) = self { Some(mode) } else { None }
     }
 

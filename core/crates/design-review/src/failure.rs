@@ -5,9 +5,9 @@ use std::sync::Arc;
 use locklab_checker::{Harm, Target};
 use locklab_edits::{Design, is_repeatable};
 use locklab_scenario::ResourceStore;
-use locklab_sweep::FailureMode;
+use locklab_sweep::{CellVerdict, FailureMode};
 
-use crate::{Assessment, Condition, Trial};
+use crate::{Assessment, Condition, ConditionResult, Trial};
 
 /// The failure modes in which Redis may lose data. A crash can lead to a failover.
 const REDIS_FAILURES: [FailureMode; 5] = [
@@ -50,6 +50,17 @@ impl Risk {
 }
 
 impl Assessment {
+    /// Returns a run with the worst result of a finding, if there is anything to see. A typical one takes more runs.
+    pub fn example(&self, finding: &ConditionResult, is_typical: bool) -> Option<Trial> {
+        let mut failures = self.failures().into_iter().filter(|it| it.condition == finding.condition);
+        let worst = finding.harms.keys().next();
+        match failures.find(|failure| Some(&failure.harm) == worst) {
+            Some(failure) if is_typical => Some(self.runnable()?.example_of(&failure)),
+            _ if finding.result.verdict == CellVerdict::Safe => finding.overlapping_run.as_deref().cloned(),
+            _ => finding.worst_run.as_deref().cloned(),
+        }
+    }
+
     /// Returns the failures, first those that make the design broken. Among equals, one that is certain to happen in
     /// the user's system comes first, then a [lasting](Harm::is_lasting) harm or work that a queue was to get done,
     /// then the user's own run, the likelier fault, and last the worse [`Harm`].

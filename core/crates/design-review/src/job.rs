@@ -93,7 +93,7 @@ impl DesignJob {
     }
 
     /// Returns the design in the file.
-    pub(crate) fn design(&self) -> &Design {
+    pub fn design(&self) -> &Design {
         &self.review.current().design
     }
 

@@ -20,9 +20,11 @@
 //!    same tests, and is listed if it helps and is not worse by the `order` of designs (`review::remedies`).
 //!
 //! A [`Review`] only says which tests to run next. A [`DesignJob`] runs them, and returns the [`DesignReport`].
-//! A [`CompareJob`] makes step 1 for the file with each of several locks, and a [`BaselineJob`] for two files.
+//! A [`BaselineJob`] makes step 1 for two files, and `locklab_compare` for one file with each of several locks.
 
 mod adjustment;
+pub use adjustment::Adjustment;
+
 mod alone;
 
 mod assessment;
@@ -39,9 +41,6 @@ mod budget;
 pub use budget::{Budget, Effort};
 
 mod centering;
-
-mod comparison;
-pub use comparison::{CompareJob, CompareRequest, CompareShard, ComparedWorkload, LockSelector, STANDARD_WORKLOAD};
 
 mod condition;
 pub use condition::Condition;
@@ -71,16 +70,16 @@ mod order;
 pub use order::Change;
 
 mod protect;
-pub use protect::with_protection;
+pub use protect::{protected, with_protection};
 
 mod report;
 pub use report::{
     Contrast, DesignCell, DesignCode, DesignFix, DesignMargins, DesignReport, DesignResults, DesignSlide, Diagnosis,
-    Program, StepKind,
+    Program, StepKind, checked_run, last_item_hint, replay_code, tone,
 };
 
 mod review;
-pub use review::{Review, Scope, Stage, Verdict};
+pub use review::{Review, Rigor, Scope, Stage, Verdict};
 
 mod schedule;
 

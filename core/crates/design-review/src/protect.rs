@@ -25,6 +25,6 @@ pub fn with_protection(
 }
 
 /// Returns the design with this protection in place of its own, and with the retries that the protection needs.
-pub(crate) fn protected(design: &Design, protection: Protection) -> Design {
+pub fn protected(design: &Design, protection: Protection) -> Design {
     design.with_only(protection).unwrap_or_else(|| design.with([&Edit::Guard(protection)]))
 }

@@ -44,7 +44,8 @@ impl TestBed {
         self.evaluate_until(condition, &mut |_| false)
     }
 
-    pub(super) fn evaluate_until(&self, condition: Condition, is_enough: IsEnough) -> ConditionResult {
+    /// Like [`TestBed::evaluate`], until `is_enough` says so after a run.
+    pub fn evaluate_until(&self, condition: Condition, is_enough: IsEnough) -> ConditionResult {
         let mut sweep = Sweep { test_bed: self, finding: ConditionResult::new(condition, &self.design), is_enough };
         match sweep.run() {
             Ok(()) => sweep.finding.complete(Ok(())),
@@ -65,7 +66,7 @@ impl TestBed {
     }
 
     /// Makes the runs with a fault of one size. The result is partial if they were enough, or could not be made.
-    pub(super) fn evaluate_size(&self, mode: FailureMode, size: Span, is_enough: IsEnough) -> ConditionResult {
+    pub fn evaluate_size(&self, mode: FailureMode, size: Span, is_enough: IsEnough) -> ConditionResult {
         let mut sweep =
             Sweep { test_bed: self, finding: ConditionResult::new(Condition::Mode(mode), &self.design), is_enough };
         sweep.finding.is_partial =

@@ -43,7 +43,7 @@ impl TestBed {
     }
 
     /// Like [`TestBed::new`], with all faults, more durations, and the cost of a run that passes.
-    pub(super) fn for_comparison(design: Design) -> Result<TestBed, Text> {
+    pub fn for_comparison(design: Design) -> Result<TestBed, Text> {
         let mut test_bed = TestBed { has_all_faults: true, ..TestBed::new(design)? };
         test_bed.workloads.iter_mut().for_each(|workload| workload.prepare_comparison(&test_bed.design.lock));
         Ok(test_bed)
@@ -116,6 +116,11 @@ impl TestBed {
         let ticks = pairs.map(|workload| workload.ticks.as_ref()).collect::<Option<Vec<_>>>()?;
         let staggers = ticks.iter().flat_map(|it| it.staggers.iter().map(|stagger| *stagger - it.skew()));
         Some(staggers.filter(|stagger| *stagger > self.longest_hold).min()? - self.longest_hold)
+    }
+
+    /// Says which sizes of a fault are tried, if it has a size.
+    pub fn describe_sizes(&self, mode: FailureMode) -> Option<Text> {
+        self.setup(&self.workloads[0], mode).describe_sizes()
     }
 
     pub(super) fn setup<'a>(&'a self, workload: &'a Workload, failure_mode: FailureMode) -> Setup<'a> {

@@ -53,6 +53,7 @@ impl Usage {
     }
 }
 
-pub(super) fn rounded_quotient(dividend: u64, divisor: u64) -> u64 {
+/// Divides, and rounds to the nearest whole number. The result is 0 if the divisor is.
+pub fn rounded_quotient(dividend: u64, divisor: u64) -> u64 {
     (dividend + divisor / 2).checked_div(divisor).unwrap_or(0)
 }

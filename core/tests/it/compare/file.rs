@@ -2,8 +2,8 @@
 
 use locklab_core::Language;
 use locklab_core::api::RunSpec;
-use locklab_core::api::compare::CompareReport;
-use locklab_core::design_review::{CompareRequest, ComparedWorkload, DesignRequest, Verdict, review_design};
+use locklab_core::compare::{CompareReport, CompareRequest, ComparedWorkload};
+use locklab_core::design_review::{DesignRequest, Verdict, review_design};
 use locklab_core::scenario::library;
 use locklab_core::sweep::{CellVerdict, FailureMode};
 use locklab_core::time::Span;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use locklab_core::application::Reaction;
 use locklab_core::checker::{Property, check};
 use locklab_core::choices::Choices;
-use locklab_core::design_review::{CompareRequest, ComparedWorkload};
+use locklab_core::compare::{CompareRequest, ComparedWorkload};
 use locklab_core::history::{ClientStep, EventKind, FaultEvent, Guard, History, Machine, MessageFault};
 use locklab_core::scenario::{Fault, FaultKind, MessageDirection, ResourceStore, Scenario, library};
 use locklab_core::search::{Search, SearchAnswer};

@@ -1,8 +1,9 @@
 //! Verdicts, worst runs and prices in the table of `locklab compare`.
 
-use locklab_core::api::compare::{CompareCell, CompareReport};
 use locklab_core::api::{self, CheckedRun, Error, Job, RunSpec, ScenarioSource, StopReason, run_job};
-use locklab_core::design_review::{CompareJob, CompareRequest, ComparedWorkload, LockSelector, STANDARD_WORKLOAD};
+use locklab_core::compare::{
+    CompareCell, CompareJob, CompareReport, CompareRequest, ComparedWorkload, LockSelector, STANDARD_WORKLOAD,
+};
 use locklab_core::i18n::Language;
 use locklab_core::sweep::{
     CellResult, CellVerdict, FailureMode, Inapplicable, Unmodelled, Untested, main_mechanisms, mechanisms,

@@ -1,9 +1,9 @@
 //! `RunVerdict` is the only judgement: what `run` says of a test is what a review, a comparison and the page say of it.
 
 use locklab_core::ReplayCode;
-use locklab_core::api::compare::CompareCell;
 use locklab_core::api::{self, Error, RunSpec, ScenarioSource, parse_overrides};
 use locklab_core::checker::RunVerdict;
+use locklab_core::compare::CompareCell;
 use locklab_core::design_review::{
     Budget, Condition, DesignCell, DesignReport, DesignRequest, TestBed, Verdict, review_design, what_if,
 };

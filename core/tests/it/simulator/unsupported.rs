@@ -4,7 +4,7 @@ use locklab_core::api::explore::{ExploreJob, ExploreRequest};
 use locklab_core::api::{Job, RunSpec, ScenarioSource, run_job};
 use locklab_core::checker::Property;
 use locklab_core::choices::Choices;
-use locklab_core::design_review::{CompareRequest, LockSelector};
+use locklab_core::compare::{CompareRequest, LockSelector};
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::Scenario;
 use locklab_core::search::{Search, SearchAnswer, SearchProgress};

@@ -3,7 +3,7 @@
 //! It takes tens of thousands of runs, too many for each visit. So its results are saved in `summary.json`, and a
 //! test repeats the runs.
 
-use locklab_core::api::compare::{CompareCell, CompareReport};
+use locklab_core::compare::{CompareCell, CompareReport};
 use locklab_core::i18n::Language;
 use locklab_core::sweep::CellVerdict;
 use locklab_core::tr;

@@ -177,7 +177,8 @@ fn other_settings(design: &Design, trial: &Trial) -> Vec<Text> {
     clauses
 }
 
-pub(crate) fn run(design: &Design, trial: &Trial) -> Option<CheckedRun> {
+/// Repeats a run of a design, with its checks and its explanation.
+pub fn run(design: &Design, trial: &Trial) -> Option<CheckedRun> {
     let result = LoadedScenario::from(trial.scenario.clone()).run(&design.lock, trial.choices.clone()).ok()?;
     result.checked().cloned()
 }

@@ -207,8 +207,13 @@ fn transactions<'a>(steps: &'a [ClientStep], lock: &'a LockSpec) -> impl Iterato
     steps.split(ends).filter_map(move |steps| Some(&steps[steps.iter().position(begins)?..]))
 }
 
+/// Says how to test a larger stock, if the last item hides a repeated request.
+pub fn last_item_hint(design: &Design) -> Option<Text> {
+    last_item(design).map(|proviso| proviso.hint)
+}
+
 /// An empty stock refuses a repeated request that a larger one would serve twice.
-pub(crate) fn last_item(design: &Design) -> Option<Proviso> {
+fn last_item(design: &Design) -> Option<Proviso> {
     let may_repeat = design.writers().any(|client| can_repeat(client) || client.operation.is_some());
     let resource = never_plentiful(design).into_iter().find(|resource| may_repeat && !resource.idempotency_key)?;
     let (name, amount) = (data_name(resource), resource.initial.to_string());

@@ -263,7 +263,7 @@ impl DesignCell {
 }
 
 /// Repeats a run of a design, and returns its replay code.
-pub(crate) fn replay_code(design: &Design, trial: &Trial) -> Option<String> {
+pub fn replay_code(design: &Design, trial: &Trial) -> Option<String> {
     let loaded = LoadedScenario::from(trial.scenario.clone());
     let prepared = PreparedRun::new(&loaded, &design.lock, trial.choices.clone()).ok()?;
     let history = prepared.simulate(MAX_LONG_RUN_STEPS).ok()?;

@@ -1,8 +1,7 @@
 //! The table of all results of a design review.
 
-use locklab_api::compare::tone;
 use locklab_i18n::tr;
-use locklab_sweep::CellVerdict;
+use locklab_sweep::{CellVerdict, Untested};
 use locklab_view::document::{Inline, Table, TextTone};
 
 use super::{DesignCell, DesignReport};
@@ -37,5 +36,22 @@ impl DesignReport {
             CellVerdict::Unknown if cell.outdated_read.is_some() => TextTone::Warning.text(tr!("not judged")),
             verdict => tone(verdict).text(verdict.title()),
         }
+    }
+}
+
+/// Returns the color of a verdict. Red is for what outlasts the fault.
+pub fn tone(verdict: &CellVerdict) -> TextTone {
+    match verdict {
+        CellVerdict::Safe => TextTone::Success,
+        CellVerdict::Corrupted | CellVerdict::HalfDone | CellVerdict::Stuck => TextTone::Error,
+        CellVerdict::NotApplicable { .. }
+        | CellVerdict::NotModelled { .. }
+        | CellVerdict::NotTested { reason: Untested::FailsWithoutFault } => TextTone::Muted,
+        CellVerdict::Duplicate
+        | CellVerdict::LockFailed
+        | CellVerdict::Unavailable
+        | CellVerdict::Rejected
+        | CellVerdict::NotTested { .. }
+        | CellVerdict::Unknown => TextTone::Warning,
     }
 }

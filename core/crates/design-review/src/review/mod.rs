@@ -40,7 +40,7 @@ pub struct Scope {
 
 /// How far [`Review::next_tests_of_current`] goes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Rigor {
+pub enum Rigor {
     /// The ordinary runs. A design that fails without a fault gets no faults.
     Runs,
     /// The model checker also attacks it without a fault.
@@ -99,11 +99,7 @@ impl Review {
 
     /// Plans the tests without a fault and under `conditions`, for [`Review::next_tests_of_current`]. Unless the
     /// `scope` is detailed, the runs of a condition end with the first that does damage.
-    pub(crate) fn of_conditions(
-        current: TestBed,
-        conditions: impl IntoIterator<Item = Condition>,
-        scope: Scope,
-    ) -> Review {
+    pub fn of_conditions(current: TestBed, conditions: impl IntoIterator<Item = Condition>, scope: Scope) -> Review {
         let others = conditions.into_iter().filter(|condition| *condition != Condition::NoFault);
         let conditions = [Condition::NoFault].into_iter().chain(others).collect();
         Review { conditions, ..Review::new(current, scope) }
@@ -119,7 +115,7 @@ impl Review {
     }
 
     /// Like [`Review::next_tasks`], for a result of the current design under each condition, and no advice.
-    pub(crate) fn next_tests_of_current(&self, rigor: Rigor) -> Vec<Task> {
+    pub fn next_tests_of_current(&self, rigor: Rigor) -> Vec<Task> {
         let depth = if self.scope.is_detailed { Depth::All } else { Depth::Verdict };
         let tests = [&self.conditions[..1], &self.conditions].into_iter().try_for_each(|conditions| {
             if rigor == Rigor::SearchAll || conditions.len() == 1 || !self.current().is_flawed() {

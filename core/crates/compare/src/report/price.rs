@@ -2,11 +2,11 @@
 
 use locklab_history::time::{Rounded, Span};
 use locklab_i18n::{Text, tr};
-use locklab_sweep::{Price, Servers};
 use locklab_view::document::{Document, Inline, Table, TextTone};
 
 use super::tables::{group, label};
 use super::{CompareReport, CompareRow, ComparedFile};
+use crate::{Price, Servers};
 
 const COLUMNS: usize = 7;
 /// The column of the operations per second. Those after it are only in a full report.

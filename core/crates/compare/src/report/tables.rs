@@ -3,11 +3,12 @@
 //! Like is compared with like, so a lock alone never shares a table with a lock that has a check behind it. Nothing is
 //! added up: the faults are neither equally likely nor equally harmful.
 
+use locklab_design_review::tone;
 use locklab_history::Guard;
 use locklab_i18n::{Text, tr};
 use locklab_locks::{LockSpec, ServerRequirement};
 use locklab_sweep::{CellVerdict, FailureMode, Protection, Untested};
-use locklab_view::document::{Document, Inline, Table, TextTone};
+use locklab_view::document::{Document, Inline, Table};
 
 use super::{CompareCell, CompareReport, CompareRow};
 
@@ -163,23 +164,6 @@ impl CompareReport {
 
 fn join(sentences: impl Iterator<Item = Text>) -> Text {
     sentences.reduce(|text, next| tr!("{text} {next}", text, next)).unwrap_or_default()
-}
-
-/// Returns the color of a verdict. Red is for what outlasts the fault.
-pub fn tone(verdict: &CellVerdict) -> TextTone {
-    match verdict {
-        CellVerdict::Safe => TextTone::Success,
-        CellVerdict::Corrupted | CellVerdict::HalfDone | CellVerdict::Stuck => TextTone::Error,
-        CellVerdict::NotApplicable { .. }
-        | CellVerdict::NotModelled { .. }
-        | CellVerdict::NotTested { reason: Untested::FailsWithoutFault } => TextTone::Muted,
-        CellVerdict::Duplicate
-        | CellVerdict::LockFailed
-        | CellVerdict::Unavailable
-        | CellVerdict::Rejected
-        | CellVerdict::NotTested { .. }
-        | CellVerdict::Unknown => TextTone::Warning,
-    }
 }
 
 /// Groups the rows that have the same key, in the order of their first appearance.

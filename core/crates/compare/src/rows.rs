@@ -1,7 +1,7 @@
 //! The designs of a comparison: the file's code with other locks and checks.
 
-use locklab_api::compare::CompareRow;
 use locklab_api::{Error, LoadedScenario};
+use locklab_design_review::{DesignJob, DesignRequest, last_item_hint, protected};
 use locklab_edits::wording::design_name;
 use locklab_edits::{Design, Edit};
 use locklab_history::{ClientStep, Guard};
@@ -10,10 +10,7 @@ use locklab_locks::{LockSpec, ServerRequirement};
 use locklab_scenario::{ResourceStore, Topology};
 use locklab_sweep::{CellVerdict, FailureMode, Mechanism, Protection};
 
-use super::{CompareRequest, LockSelector};
-use crate::protect::protected;
-use crate::report::last_item;
-use crate::{DesignJob, DesignRequest};
+use crate::{CompareRequest, CompareRow, LockSelector};
 
 /// Returns the design in the file, and that of each row.
 pub(super) fn designs(request: &CompareRequest) -> Result<(Design, Vec<Design>), Error> {
@@ -56,7 +53,7 @@ pub(super) fn notes(own: &Design, designs: &[Design]) -> Vec<Text> {
     let moved = designs.iter().any(|design| design.has_left_redis(own));
     let moved =
         moved.then(|| tr!("With a lock outside your Redis, the data is on a server that never fails in these tests."));
-    longer_leases.chain(moved).chain(last_item(own).map(|proviso| proviso.hint)).collect()
+    longer_leases.chain(moved).chain(last_item_hint(own)).collect()
 }
 
 /// Says so if a row passes under a lost reply with a client that never sends a command to Redis again.

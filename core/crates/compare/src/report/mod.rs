@@ -1,4 +1,4 @@
-//! The report of a comparison, which `locklab_design_review::CompareJob` fills.
+//! The report of a comparison.
 //!
 //! A [`Mechanism`] is a lock with a protection at the resource, such as `etcd+fencing`. A [`FailureMode`] is a kind of
 //! fault, such as a pause. A *cell* is one mechanism under one failure mode.
@@ -6,16 +6,18 @@
 mod lesson;
 mod price;
 mod tables;
-pub use tables::{CellStyle, tone};
+pub use tables::CellStyle;
 
+use locklab_api::StopReason;
+use locklab_design_review::tone;
 use locklab_history::time::Span;
 use locklab_i18n::Text;
 use locklab_locks::LockSpec;
-use locklab_sweep::{CellResult, CellVerdict, FailureMode, Mechanism, Price, Protection, Timing, Untested};
+use locklab_sweep::{CellResult, CellVerdict, FailureMode, Mechanism, Protection, Timing, Untested};
 use locklab_view::document::Inline;
 use serde::{Deserialize, Serialize};
 
-use super::StopReason;
+use crate::Price;
 
 /// The result of a comparison. See `docs/compare.md` for its JSON form.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

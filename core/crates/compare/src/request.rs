@@ -2,8 +2,10 @@
 
 use locklab_api::{Error, RunSpec, ScenarioSource, parse_overrides};
 use locklab_history::time::Span;
-use locklab_sweep::{FailureMode, Price, Protection, Timing};
+use locklab_sweep::{FailureMode, Protection, Timing};
 use serde::{Deserialize, Serialize};
+
+use crate::Price;
 
 /// The built-in scenario that is compared if the user names none.
 pub const STANDARD_WORKLOAD: &str = "compare/standard";

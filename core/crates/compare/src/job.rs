@@ -1,27 +1,18 @@
-//! Fills the table of `locklab compare`: the workload of one file, with each lock and check, under each fault.
-//!
-//! Each of the `rows` is a design, and each `cell` is what a [`Review`](crate::Review) of that design finds. Without a
-//! file of the user's, the workload is the built-in [`STANDARD_WORKLOAD`].
-
-mod cell;
-mod request;
-pub use request::{CompareRequest, ComparedWorkload, LockSelector, STANDARD_WORKLOAD};
-mod rows;
-mod threshold;
+//! Divides a comparison into tasks, and puts their results together.
 
 use std::collections::BTreeSet;
 
-use locklab_api::compare::{CompareCell, CompareReport, CompareRow, ComparedFile};
 use locklab_api::{Checkpoint, Error, Job, Shard, StopReason, TaskProgress, inconsistent_shards};
+use locklab_design_review::Adjustment;
 use locklab_edits::Design;
 use locklab_edits::wording::design_name;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
-use locklab_sweep::{CellResult, CellVerdict, FailureMode, Price, Timing, Untested};
+use locklab_sweep::{CellResult, CellVerdict, FailureMode, Timing, Untested};
 use serde::{Deserialize, Serialize};
 
-use self::cell::Tests;
-use crate::adjustment::Adjustment;
+use crate::cell::Tests;
+use crate::{CompareCell, CompareReport, CompareRequest, CompareRow, ComparedFile, Price, rows};
 
 /// A comparison in progress. Its unit of work is one design with one adjustment, such as slow work.
 #[derive(Debug)]
@@ -58,7 +49,7 @@ impl CompareJob {
     /// Loads the scenario, and derives a design from it for each row.
     ///
     /// # Errors
-    /// Fails if a lock is unknown, or if the file cannot be [reviewed](crate::DesignJob::new).
+    /// Fails if a lock is unknown, or if the file cannot be [reviewed](locklab_design_review::DesignJob::new).
     pub fn new(request: &CompareRequest) -> Result<CompareJob, Error> {
         let (own, designs) = rows::designs(request)?;
         let (request, result) = (request.clone(), CompareShard::default());

@@ -1,19 +1,18 @@
 //! Tests one design under some columns of a comparison, and turns each finding into a cell.
 
-use locklab_api::compare::CompareCell;
 use locklab_checker::Harm;
+use locklab_design_review::{
+    Adjustment, Assessment, Budget, Condition, ConditionResult, Review, Rigor, Scope, TestBed, Trial, checked_run,
+    replay_code,
+};
 use locklab_edits::Design;
 use locklab_i18n::{Text, tr};
 use locklab_locks::ServerRequirement;
 use locklab_scenario::format_faults;
 use locklab_sweep::{CellResult, CellVerdict, FailureMode, Inapplicable, Unmodelled, Untested, WorstRun};
 
-use super::CompareRequest;
-use super::threshold::threshold;
-use crate::adjustment::Adjustment;
-use crate::report::{checked_run, replay_code};
-use crate::review::Rigor;
-use crate::{Assessment, Budget, Condition, ConditionResult, Review, Scope, TestBed, Trial};
+use crate::threshold::threshold;
+use crate::{CompareCell, CompareRequest};
 
 /// The cells of a row share no budget, because each would then depend on the columns beside it.
 const STATES_PER_CELL: usize = 20_000;
@@ -78,7 +77,7 @@ impl<'a> Tests<'a> {
         if let Some(verdict) = self.inconclusive(fault.base(), &finding.result.verdict) {
             return without_runs(verdict);
         }
-        let trial = self.example(assessment, finding);
+        let trial = assessment.example(finding, self.is_detailed);
         let run = trial.as_ref().filter(|_| self.is_detailed).and_then(|it| checked_run(&assessment.design, it));
         let has_threshold = self.is_detailed && finding.has_damage();
         let result = CellResult {
@@ -125,17 +124,6 @@ impl<'a> Tests<'a> {
             _ => None,
         }
     }
-
-    /// Returns a typical run with the worst result, if there is anything to see.
-    fn example(&self, assessment: &Assessment, finding: &ConditionResult) -> Option<Trial> {
-        let mut failures = assessment.failures().into_iter().filter(|it| it.condition == finding.condition);
-        let worst = finding.harms.keys().next();
-        match failures.find(|failure| Some(&failure.harm) == worst) {
-            Some(failure) if self.is_detailed => Some(assessment.runnable()?.example_of(&failure)),
-            _ if finding.result.verdict == CellVerdict::Safe => finding.overlapping_run.as_deref().cloned(),
-            _ => finding.worst_run.as_deref().cloned(),
-        }
-    }
 }
 
 fn test(review: &mut Review, rigor: Rigor, is_stopped: &mut dyn FnMut() -> bool) {
@@ -171,7 +159,7 @@ fn verdict(finding: &ConditionResult) -> CellVerdict {
 /// Describes the workload and the faults that were tried.
 fn coverage(test_bed: &TestBed, condition: Condition) -> Text {
     let faults = match condition.mode() {
-        Some(mode) => match test_bed.setup(&test_bed.workloads[0], mode).describe_sizes() {
+        Some(mode) => match test_bed.describe_sizes(mode) {
             Some(sizes) => tr!("{sizes}, at each step of the holder", sizes),
             None => tr!("the fault at each step of the holder"),
         },

@@ -13,12 +13,8 @@ use locklab_locks::LockSpec;
 use locklab_scenario::{ClientSettings, FaultTime, Milestone, Scenario, Topology};
 use locklab_simulator::Plan;
 use locklab_simulator::planner::{Fraction, faults};
+use locklab_sweep::{FAULTY_CLIENT, FIRST_START, ROUND_TRIP, RunOutcome, Usage, rounded_quotient};
 use serde::{Deserialize, Serialize};
-
-use super::Usage;
-use super::outcome::{FAULTY_CLIENT, RunOutcome};
-use super::timing::{FIRST_START, ROUND_TRIP};
-use super::usage::rounded_quotient;
 
 /// The time, in TTLs, within which a waiting client gets the lock of a crashed holder, if it ever does.
 const TIME_TO_TAKE_OVER: Fraction = Fraction::times(6);

@@ -4,14 +4,12 @@
 //! margins of the runs without a fault, so it does not depend on the rival's timing. Runs with faults confirm that this
 //! size is safe, and find a larger one that corrupts data.
 
+use locklab_design_review::{Adjustment, Condition, TestBed};
 use locklab_edits::{Design, LeaseUse};
 use locklab_history::time::Span;
 use locklab_scenario::FaultType;
 use locklab_simulator::planner::Fraction;
 use locklab_sweep::{FailureMode, ROUND_TRIP, Threshold};
-
-use crate::adjustment::Adjustment;
-use crate::{Condition, TestBed};
 
 /// The unit in which sizes are tried, in leases.
 const UNIT: Fraction = Fraction::new(1, 60);
