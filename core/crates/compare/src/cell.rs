@@ -2,7 +2,7 @@
 
 use locklab_checker::Harm;
 use locklab_design_review::{
-    Adjustment, Assessment, Budget, Condition, ConditionResult, Review, Rigor, Scope, TestBed, Trial, checked_run,
+    Adjustment, Assessment, Budget, Condition, ConditionResult, Review, Scope, Task, TestBed, Trial, checked_run,
     replay_code,
 };
 use locklab_edits::Design;
@@ -35,21 +35,22 @@ impl<'a> Tests<'a> {
         request: &CompareRequest,
         is_stopped: &mut dyn FnMut() -> bool,
     ) -> Tests<'a> {
+        let purpose = request.purpose();
         let adjusted = adjustment.apply(design).map_err(|reason| CellVerdict::NotApplicable { reason });
         let cannot_run = |reason| CellVerdict::NotTested { reason: Untested::Incompatible(reason) };
-        let review = adjusted.and_then(|it| TestBed::for_comparison(it).map_err(cannot_run)).map(|test_bed| {
+        let review = adjusted.and_then(|it| TestBed::with_purpose(it, purpose).map_err(cannot_run)).map(|test_bed| {
             let mut conditions = Vec::from_iter(columns.iter().map(|(_, condition)| *condition));
             // One search moves the clocks of clients and servers, and belongs to the first of those columns.
             let [clients, servers] = [FailureMode::ClockClient, FailureMode::ClockServer].map(Condition::Mode);
-            if !request.is_standard() && conditions.contains(&servers) && !conditions.contains(&clients) {
+            if purpose.has_model_checker() && conditions.contains(&servers) && !conditions.contains(&clients) {
                 conditions.push(clients);
             }
             let budget = Budget::per_search(STATES_PER_CELL);
             let scope = Scope { is_detailed: request.is_detailed, budget, ..Scope::default() };
             let mut review = Review::of_conditions(test_bed, conditions, scope);
-            test(&mut review, if request.is_standard() { Rigor::Runs } else { Rigor::SearchWithoutFaults }, is_stopped);
-            if !request.is_standard() && deserves_search(review.current(), is_stopped) {
-                test(&mut review, Rigor::SearchAll, is_stopped);
+            test(&mut review, Review::next_quick_tests, is_stopped);
+            if purpose.has_model_checker() && deserves_search(review.current(), is_stopped) {
+                test(&mut review, Review::next_full_tests, is_stopped);
             }
             review
         });
@@ -126,8 +127,8 @@ impl<'a> Tests<'a> {
     }
 }
 
-fn test(review: &mut Review, rigor: Rigor, is_stopped: &mut dyn FnMut() -> bool) {
-    while let Some(&task) = review.next_tests_of_current(rigor).first().filter(|_| !is_stopped()) {
+fn test(review: &mut Review, next_tests: fn(&Review) -> Vec<Task>, is_stopped: &mut dyn FnMut() -> bool) {
+    while let Some(&task) = next_tests(review).first().filter(|_| !is_stopped()) {
         let result = review.evaluate(task, &mut |_| is_stopped());
         review.record(task, result);
     }

@@ -8,7 +8,7 @@ use locklab_edits::Design;
 use locklab_edits::wording::design_name;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
-use locklab_sweep::{CellResult, CellVerdict, FailureMode, Timing, Untested};
+use locklab_sweep::{CellResult, CellVerdict, FailureMode, Purpose, Timing, Untested};
 use serde::{Deserialize, Serialize};
 
 use crate::cell::Tests;
@@ -83,7 +83,8 @@ impl CompareJob {
         }
         let (mut rows, mut notes) = (Vec::new(), Vec::new());
         for (index, design) in self.designs.iter().enumerate() {
-            let is_users = !design.lock.is_built_in() || (index == 0 && !self.request.is_standard());
+            let is_users =
+                !design.lock.is_built_in() || (index == 0 && self.request.purpose() == Purpose::FileComparison);
             match row(design, &self.request.faults, parts.iter().copied().filter(|part| part.row == index)) {
                 Ok(row) => {
                     notes.extend(rows::unsent_repeat(design, &row, &self.request.faults));
@@ -106,7 +107,7 @@ impl CompareJob {
             timing: Timing::new(own.ttl(), own.longest_work()),
             file: ComparedFile {
                 name: self.request.spec()?.scenario.label,
-                is_standard: self.request.is_standard(),
+                is_standard: self.request.purpose() == Purpose::StandardComparison,
                 priced_work: priced_work.unwrap_or(own.longest_work()),
                 clients: priced_work.map_or(own.scenario.clients.len() as u32, |_| Price::CLIENTS.into()),
                 round_trip: Span(2 * own.scenario.network.default.latency.0),

@@ -2,7 +2,7 @@
 
 use locklab_api::{Error, RunSpec, ScenarioSource, parse_overrides};
 use locklab_history::time::Span;
-use locklab_sweep::{FailureMode, Protection, Timing};
+use locklab_sweep::{FailureMode, Protection, Purpose, Timing};
 use serde::{Deserialize, Serialize};
 
 use crate::Price;
@@ -79,8 +79,11 @@ impl CompareRequest {
         CompareRequest::new(ComparedWorkload::Standard { ttl: None, work: None })
     }
 
-    pub(super) fn is_standard(&self) -> bool {
-        self.priced_work().is_some()
+    pub(super) fn purpose(&self) -> Purpose {
+        match self.workload {
+            ComparedWorkload::Standard { .. } => Purpose::StandardComparison,
+            ComparedWorkload::File(_) => Purpose::FileComparison,
+        }
     }
 
     /// Returns the work of the standard crowd, unless the prices are for the file's own clients.

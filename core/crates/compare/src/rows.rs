@@ -8,7 +8,7 @@ use locklab_history::{ClientStep, Guard};
 use locklab_i18n::{Text, tr};
 use locklab_locks::{LockSpec, ServerRequirement};
 use locklab_scenario::{ResourceStore, Topology};
-use locklab_sweep::{CellVerdict, FailureMode, Mechanism, Protection};
+use locklab_sweep::{CellVerdict, FailureMode, Mechanism, Protection, Purpose};
 
 use crate::{CompareRequest, CompareRow, LockSelector};
 
@@ -22,7 +22,7 @@ pub(super) fn designs(request: &CompareRequest) -> Result<(Design, Vec<Design>),
         [] => usual.iter().filter_map(|mechanism| if_suitable(&own, mechanism)).collect(),
         named => named.iter().map(|lock| as_named(&own, lock, &loaded)).collect::<Result<Vec<Design>, Error>>()?,
     };
-    let mut designs = Vec::from_iter((!request.is_standard()).then(|| own.clone()));
+    let mut designs = Vec::from_iter((request.purpose() == Purpose::FileComparison).then(|| own.clone()));
     for design in others {
         let is_same = |it: &Design| mechanism(it) == mechanism(&design) && it.lock.source == design.lock.source;
         if !designs.iter().any(is_same) {

@@ -79,7 +79,7 @@ pub use report::{
 };
 
 mod review;
-pub use review::{Review, Rigor, Scope, Stage, Verdict};
+pub use review::{Review, Scope, Stage, Verdict};
 
 mod schedule;
 

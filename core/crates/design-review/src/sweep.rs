@@ -8,7 +8,7 @@ use locklab_i18n::Text;
 use locklab_scenario::{Fault, MessageDirection, Milestone, Scenario, Trigger};
 use locklab_simulator::planner::faults;
 use locklab_sweep::{
-    Baseline, FAULTY_CLIENT, FailureMode, HEALTHY_CLIENT, Inapplicable, Rejection, RunOutcome, Untested, Variant,
+    Baseline, FAULTY_CLIENT, FailureMode, HEALTHY_CLIENT, Inapplicable, Rejection, RunOutcome, Untested,
 };
 
 use super::condition::Condition;
@@ -18,7 +18,7 @@ use super::finding::ConditionResult;
 use super::test_bed::TestBed;
 use super::trial::with_own_retry;
 use super::trial::{Origin, Trial};
-use super::workload::{Staging, Workload, WorkloadRun};
+use super::workload::{Staging, Variant, VariantRun, Workload};
 
 const PROMPT_RESTART: Span = Span::from_millis(1);
 
@@ -88,12 +88,12 @@ impl Sweep<'_> {
             Condition::WorstMoment => self.inject_expected(Expected(scenario)),
             Condition::LateStart => self.run_variants(Workload::late_variants),
             Condition::Mode(FailureMode::Duplicate)
-                if !self.test_bed.has_all_faults && !Expected(scenario).has_duplicates() =>
+                if !self.test_bed.purpose.has_unstated_faults() && !Expected(scenario).has_duplicates() =>
             {
                 Err(Rejection::Inapplicable(Inapplicable::NoDuplicates).into())
             }
             Condition::Mode(FailureMode::PauseWork)
-                if !self.test_bed.has_all_faults && !Expected(scenario).has_hang() =>
+                if !self.test_bed.purpose.has_unstated_faults() && !Expected(scenario).has_hang() =>
             {
                 Err(Rejection::Inapplicable(Inapplicable::NoHang).into())
             }
@@ -176,12 +176,11 @@ impl Sweep<'_> {
         &mut self,
         workloads: &[Workload],
         mode: FailureMode,
-        mut injections: impl FnMut(&WorkloadRun) -> Vec<Vec<Fault>>,
+        mut injections: impl FnMut(&VariantRun) -> Vec<Vec<Fault>>,
     ) -> Result<(), End> {
         for workload in workloads {
-            let setup = self.test_bed.setup(workload, mode);
-            for variant in setup.variants() {
-                let run = WorkloadRun { workload, baseline: setup.baseline(variant)? };
+            for run in workload.variant_runs(&self.test_bed.design.lock, mode) {
+                let run = run?;
                 self.inject_into(&run, injections(&run))?;
             }
         }
@@ -189,9 +188,9 @@ impl Sweep<'_> {
     }
 
     /// If the faults delay the holder's update, that run is repeated with a rival that starts correspondingly later.
-    fn inject_into(&mut self, run: &WorkloadRun, mut injections: Vec<Vec<Fault>>) -> Result<(), End> {
+    fn inject_into(&mut self, run: &VariantRun, mut injections: Vec<Vec<Fault>>) -> Result<(), End> {
         let baseline = &run.baseline;
-        let staging = Staging::Runs(Some(baseline.setup.failure_mode), baseline.variant);
+        let staging = Staging::Runs(Some(baseline.setup.failure_mode), run.variant);
         let origin =
             Origin::of_workload(run.workload, staging, self.finding.condition.has_own_length(&self.test_bed.design));
         let clients = baseline.scenario.clients.len();
@@ -289,10 +288,10 @@ impl From<Rejection> for End {
 }
 
 /// Returns the faults that a workload needs beyond the usual ones of a failure mode.
-fn further_injections(WorkloadRun { workload, baseline }: &WorkloadRun, mode: FailureMode) -> Vec<Vec<Fault>> {
+fn further_injections(VariantRun { workload, variant, baseline }: &VariantRun, mode: FailureMode) -> Vec<Vec<Fault>> {
     let has_queue = workload.scenario.clients[usize::from(FAULTY_CLIENT.0)].redelivery.is_some();
     match mode {
-        _ if baseline.variant.is_queued => baseline.injections_of_size(workload.last_attempt()),
+        _ if variant.is_queued => baseline.injections_of_size(workload.last_attempt()),
         // A client that gets no reply cannot tell whether its request arrived, so both cases must be right.
         FailureMode::DropReply => {
             baseline.at_each_point(&[vec![faults::drop(FAULTY_CLIENT, MessageDirection::Request)]])
@@ -302,7 +301,7 @@ fn further_injections(WorkloadRun { workload, baseline }: &WorkloadRun, mode: Fa
             baseline.at_each_point(&[vec![faults::crash(FAULTY_CLIENT, Some(PROMPT_RESTART))]])
         }
         FailureMode::Pause | FailureMode::DelayRequest => {
-            workload.until_tick(baseline.variant).map_or(Vec::new(), |length| baseline.injections_of_size(length))
+            workload.until_tick(*variant).map_or(Vec::new(), |length| baseline.injections_of_size(length))
         }
         _ => Vec::new(),
     }

@@ -6,7 +6,7 @@ use locklab_history::time::Span;
 use locklab_history::{EventKind, History, Margins, Outcome};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::Scenario;
-use locklab_sweep::{FailureMode, LONG_WORK, Setup, Timing};
+use locklab_sweep::{FailureMode, LONG_WORK, Purpose, Timing};
 
 use super::ending::DeliveryWindow;
 use super::test_case::{TestId, test_cases};
@@ -28,8 +28,7 @@ pub struct TestBed {
     /// How long a fault may last before it can leave work undone, if there is a queue.
     pub window: Option<DeliveryWindow>,
     pub(super) has_watchdog: bool,
-    /// Whether a hung task and a duplicate are injected even if the file states none.
-    pub(super) has_all_faults: bool,
+    pub(super) purpose: Purpose,
     pub(super) workloads: Vec<Workload>,
 }
 
@@ -39,18 +38,20 @@ impl TestBed {
     /// # Errors
     /// Returns the reason if the design cannot run, or if the resource accepts no write, so nothing would be tested.
     pub fn new(design: Design) -> Result<TestBed, Text> {
-        TestBed::with_only(design, &|_| true)
+        TestBed::with_purpose(design, Purpose::Review)
     }
 
-    /// Like [`TestBed::new`], with all faults, more durations, and the cost of a run that passes.
-    pub fn for_comparison(design: Design) -> Result<TestBed, Text> {
-        let mut test_bed = TestBed { has_all_faults: true, ..TestBed::new(design)? };
-        test_bed.workloads.iter_mut().for_each(|workload| workload.prepare_comparison(&test_bed.design.lock));
-        Ok(test_bed)
+    /// Like [`TestBed::new`], for a review or for anything else.
+    pub fn with_purpose(design: Design, purpose: Purpose) -> Result<TestBed, Text> {
+        TestBed::with_only(design, purpose, &|_| true)
     }
 
-    /// Like [`TestBed::new`], with only some of the workloads, for [repeating](TestBed::repeat) their trials.
-    pub(super) fn with_only(design: Design, is_wanted: &dyn Fn(TestId) -> bool) -> Result<TestBed, Text> {
+    /// Like [`TestBed::with_purpose`], with some of the workloads, for [repeating](TestBed::repeat) their trials.
+    pub(super) fn with_only(
+        design: Design,
+        purpose: Purpose,
+        is_wanted: &dyn Fn(TestId) -> bool,
+    ) -> Result<TestBed, Text> {
         if !design.edits.is_empty() {
             // An edit may leave a fault that can no longer fire. That is no reason to reject the design.
             let without_faults = Scenario { faults: Vec::new(), ..design.scenario.clone() };
@@ -85,14 +86,14 @@ impl TestBed {
         let workloads = test_cases(&design, &shortened)
             .into_iter()
             .filter(|case| is_wanted(case.id))
-            .map(|case| Workload::new(&design, case, fault_unit, window));
+            .map(|case| Workload::new(&design, case, fault_unit, window, purpose));
         let workloads = workloads.collect::<Result<Vec<Workload>, Text>>()?;
         Ok(TestBed {
             is_lease_too_short: is_too_short,
             design,
             window,
             has_watchdog,
-            has_all_faults: false,
+            purpose,
             margins,
             longest_hold,
             work_limit: is_shortened.then_some(limit),
@@ -120,11 +121,7 @@ impl TestBed {
 
     /// Says which sizes of a fault are tried, if it has a size.
     pub fn describe_sizes(&self, mode: FailureMode) -> Option<Text> {
-        self.setup(&self.workloads[0], mode).describe_sizes()
-    }
-
-    pub(super) fn setup<'a>(&'a self, workload: &'a Workload, failure_mode: FailureMode) -> Setup<'a> {
-        Setup { workload, lock: &self.design.lock, failure_mode }
+        self.workloads[0].setup(&self.design.lock, mode).describe_sizes()
     }
 }
 

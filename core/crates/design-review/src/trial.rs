@@ -13,7 +13,7 @@ use locklab_i18n::Text;
 use locklab_locks::LockCategory;
 use locklab_scenario::{Fault, LockSettings, ResourceSettings, Scenario, YEAR};
 use locklab_simulator::{MAX_LONG_RUN_STEPS, Plan, Run, check_run, simulate, simulate_once};
-use locklab_sweep::{FAULTY_CLIENT, RunOutcome, SweptWorkload};
+use locklab_sweep::{FAULTY_CLIENT, RunOutcome};
 
 use super::crowd::Crowd;
 use super::test_bed::TestBed;

@@ -42,7 +42,9 @@ impl Baseline<'_> {
             FailureMode::CrashMajority if self.plan.is_replicated => None,
             FailureMode::CrashMajority if is_single_server => Some(Inapplicable::SingleServer),
             // A comparison shows this column for every lock. In a review, it would only repeat `clock-server`.
-            FailureMode::ClockMajority if !is_quorum && !self.setup.is_compared() => Some(Inapplicable::SameAsOneClock),
+            FailureMode::ClockMajority if !is_quorum && !self.setup.purpose.is_comparison() => {
+                Some(Inapplicable::SameAsOneClock)
+            }
             _ => None,
         }
     }
@@ -51,7 +53,7 @@ impl Baseline<'_> {
         match self.setup.failure_mode {
             _ if self.plan.topology.is_redis() => None,
             // A comparison injects what it can of this, which may be enough to fail.
-            FailureMode::Failover if !self.setup.uses_consensus() && !self.setup.is_compared() => {
+            FailureMode::Failover if !self.setup.uses_consensus() && !self.setup.purpose.is_comparison() => {
                 Some(Unmodelled::DatabaseReplica)
             }
             FailureMode::CrashDataLoss => Some(Unmodelled::DataLoss),

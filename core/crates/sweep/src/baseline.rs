@@ -1,6 +1,4 @@
-//! A baseline is the fault-free run of a workload, from which the runs with faults are derived.
-//!
-//! A [`Setup`] has one for each [`Variant`], which is a choice of start times.
+//! The run of a workload without a fault, from which the runs with faults are derived.
 
 use std::sync::Arc;
 
@@ -13,18 +11,16 @@ use locklab_simulator::Plan;
 use locklab_simulator::planner::Fraction;
 
 use super::outcome::{MAX_STEPS, RunOutcome};
-use super::setup::{Rejection, Setup, Variant};
+use super::setup::{Rejection, Setup};
 use super::{FailureMode, Untested};
 
 /// The wait, in TTLs and beyond the work of the others, from which a fault counts as an outage: most of the longest.
 const TOLERATED_WAIT: Fraction = Fraction::times(3);
 
-/// A variant of a workload prepared for one lock, with its fault-free history.
+/// A scenario that is prepared for the faults of one failure mode, and its history without them.
 pub struct Baseline<'a> {
     /// What all runs of the cell share.
     pub setup: Setup<'a>,
-    /// The times of this run.
-    pub variant: Variant,
     /// The scenario, without faults.
     pub scenario: Scenario,
     pub(super) plan: Plan,
@@ -32,12 +28,11 @@ pub struct Baseline<'a> {
 }
 
 impl<'a> Setup<'a> {
-    /// Runs a variant without faults.
-    pub fn baseline(&self, variant: Variant) -> Result<Baseline<'a>, Rejection> {
-        let scenario = self.workload.scenario(self.lock, self.failure_mode, variant);
+    /// Runs the workload's scenario for one choice of start times. It must have no faults.
+    pub fn baseline(&self, scenario: Scenario) -> Result<Baseline<'a>, Rejection> {
         let plan = plan(&scenario, self.lock)?;
         let history = simulate(plan.clone().into())?;
-        Ok(Baseline { setup: *self, variant, scenario, plan, history })
+        Ok(Baseline { setup: *self, scenario, plan, history })
     }
 }
 
@@ -67,9 +62,9 @@ impl Baseline<'_> {
 
     fn judge(&self, history: &mut History, plan: &Plan) -> RunOutcome {
         let report = locklab_simulator::check_run(history, plan, Choices::defaults());
-        let (goal, work) = (self.setup.workload.goal(), self.setup.workload.timing().work);
+        let (goal, work) = (self.setup.goal, self.setup.timing.work);
         let mut outcome = RunOutcome::new(history, &report, goal);
-        if self.setup.is_compared() {
+        if self.setup.purpose.is_comparison() {
             let work_of_others = Span(work.0 * (self.scenario.clients.len() as u64 - 1));
             outcome = outcome.with_cost(history, goal, work_of_others + TOLERATED_WAIT.of(self.setup.ttl()));
         }

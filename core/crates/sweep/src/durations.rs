@@ -76,9 +76,11 @@ impl Setup<'_> {
     ///
     /// A review gets none of them, because it goes on to search all durations.
     fn around_timers(&self, durations: &[Span]) -> Vec<Span> {
-        let Some(timers) = self.workload.compared_timers() else { return durations.to_vec() };
+        if !self.purpose.is_comparison() {
+            return durations.to_vec();
+        }
         let (ttl, near) = (self.ttl(), NEAR_TIMER.of(self.ttl()));
-        let timers = timers.iter().copied().filter(|timer| *timer < ttl);
+        let timers = self.timers.iter().copied().filter(|timer| *timer < ttl);
         let around = timers.flat_map(|timer| [timer + near, ttl - timer + near]).chain([ttl - near, self.lasting()]);
         let slack = ttl - self.work_within_lease();
         let is_partition = matches!(self.failure_mode, FailureMode::Partition | FailureMode::PartitionSilent);
@@ -120,7 +122,7 @@ impl Setup<'_> {
     /// Returns how much of its lease A has used up when it writes. If the work outlasts the TTL, assumes that the lease
     /// was last renewed [`SHORT_WORK`] before the write.
     fn work_within_lease(&self) -> Span {
-        let work = self.workload.timing().work;
+        let work = self.timing.work;
         if work < self.ttl() { work } else { SHORT_WORK.of(self.ttl()) }
     }
 

@@ -75,8 +75,8 @@ impl Baseline<'_> {
     /// Returns whether `point` is a renewal that is more than a TTL away from both ends of the work. Only such points
     /// are skipped, because they repeat earlier ones.
     fn is_renewal_in_long_work(&self, point: &InjectionPoint) -> bool {
-        let (worked, ttl) = (point.time.since(Time::START + self.setup.first_start()), self.setup.ttl());
-        point.is_renewal && ttl < worked && worked + ttl < self.setup.workload.timing().work
+        let (worked, ttl) = (point.time.since(Time::START + self.setup.first_start), self.setup.ttl());
+        point.is_renewal && ttl < worked && worked + ttl < self.setup.timing.work
     }
 
     /// Returns the fault sets to try at each injection point.
@@ -185,7 +185,7 @@ impl Baseline<'_> {
     fn master_failures(&self, master: NodeId) -> Vec<FaultSet> {
         let others: Vec<NodeId> = (0..self.plan.nodes.len() as u8).map(NodeId).filter(|node| *node != master).collect();
         // The master is back once it has been replaced, and its last lease is over.
-        let duration = Some(self.setup.first_start() + self.setup.past_next_holder());
+        let duration = Some(self.setup.first_start + self.setup.past_next_holder());
         let cut = |node| FaultKind::Partition { from: Machine::Node(master), to: Machine::Node(node), duration };
         vec![vec![FaultKind::Down { node: master, restart: None, data_kept: None }], on_all(&others, cut)]
     }

@@ -3,10 +3,12 @@
 //! Like is compared with like, so a lock alone never shares a table with a lock that has a check behind it. Nothing is
 //! added up: the faults are neither equally likely nor equally harmful.
 
+use std::collections::BTreeMap;
+
 use locklab_design_review::tone;
 use locklab_history::Guard;
 use locklab_i18n::{Text, tr};
-use locklab_locks::{LockSpec, ServerRequirement};
+use locklab_locks::{LockCategory, LockSpec, ServerRequirement};
 use locklab_sweep::{CellVerdict, FailureMode, Protection, Untested};
 use locklab_view::document::{Document, Inline, Table};
 
@@ -74,9 +76,8 @@ impl CompareReport {
         for group in groups {
             let CompareRow { without_fault, cells, .. } = group[0];
             let first = has_flaw.then(|| tone(without_fault).text(without_fault.title()));
-            // Libraries renew it in different ways, and beside a lock that renews, that decides a column.
-            let is_plain_redlock = self.file.is_standard && group[0].is_alone() && group[0].lock == "redlock";
-            let name = if is_plain_redlock { tr!("{lock}, no renewal", lock = label(&group)) } else { label(&group) };
+            let names_renewal = self.file.is_standard && group[0].is_alone() && is_renewed_by_libraries(group[0]);
+            let name = if names_renewal { tr!("{lock}, no renewal", lock = label(&group)) } else { label(&group) };
             table.row(name, first.into_iter().chain(columns.iter().map(|it| style(group[0], &cells[*it]))));
         }
         table
@@ -164,6 +165,15 @@ impl CompareReport {
 
 fn join(sentences: impl Iterator<Item = Text>) -> Text {
     sentences.reduce(|text, next| tr!("{text} {next}", text, next)).unwrap_or_default()
+}
+
+/// Returns whether a row has a quorum algorithm that leaves renewal to its libraries. They do it in different ways,
+/// and beside a lock that renews, that decides a column.
+fn is_renewed_by_libraries(row: &CompareRow) -> bool {
+    locklab_locks::find(&row.lock).is_ok_and(|lock| {
+        let is_quorum = matches!(lock.requires, ServerRequirement::IndependentRedis { .. });
+        is_quorum && lock.category == LockCategory::Algorithm && !lock.has_watchdog(&BTreeMap::new())
+    })
 }
 
 /// Groups the rows that have the same key, in the order of their first appearance.

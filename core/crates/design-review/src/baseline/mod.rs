@@ -10,13 +10,12 @@ use locklab_api::{Checkpoint, Error, Job, RunSpec, StopReason, TaskProgress};
 use locklab_edits::Design;
 use locklab_i18n::tr;
 use locklab_scenario::{Fault, FaultTime, Milestone, Scenario};
-use locklab_sweep::{FAULTY_CLIENT, FailureMode};
+use locklab_sweep::{FAULTY_CLIENT, FailureMode, Purpose};
 
 use crate::adjustment::Adjustment;
 use crate::expected::Expected;
 use crate::job::check_faults;
 use crate::order::{Grade, SLOW_WORK, Side, Standing, Tested, has_same_faults};
-use crate::review::Rigor;
 use crate::{
     Budget, Condition, DesignJob, DesignReport, DesignRequest, Review, Scope, Stage, Task, TaskResult, TestBed,
 };
@@ -119,7 +118,7 @@ impl Reviews {
             _ => true,
         };
         let review = |design: Design, conditions: &[Condition]| {
-            let test_bed = TestBed { has_all_faults: true, ..TestBed::new(design).map_err(Error::new)? };
+            let test_bed = TestBed::with_purpose(design, Purpose::Baseline).map_err(Error::new)?;
             Ok::<_, Error>(Review::of_conditions(
                 test_bed,
                 conditions.iter().copied().filter(is_selected),
@@ -162,9 +161,11 @@ impl Job for BaselineJob {
             return Vec::new();
         }
         if self.remains.is_none() {
-            let tasks = Vec::from_iter(self.reviews().enumerate().flat_map(|(index, review)| {
-                review.next_tests_of_current(Rigor::SearchAll).into_iter().map(move |task| (index, task))
-            }));
+            let tasks = Vec::from_iter(
+                self.reviews()
+                    .enumerate()
+                    .flat_map(|(index, review)| review.next_full_tests().into_iter().map(move |task| (index, task))),
+            );
             if !tasks.is_empty() {
                 return tasks;
             }

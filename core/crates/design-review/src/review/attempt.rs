@@ -3,6 +3,7 @@
 use locklab_edits::Design;
 use locklab_edits::fix::{Fix, Problem, TrialRun};
 use locklab_scenario::EditKind;
+use locklab_sweep::Purpose;
 
 use super::Review;
 use crate::trial::Origin;
@@ -85,7 +86,7 @@ fn promising(
 /// Returns `None` if the design cannot have such a run.
 fn repeat(trial: &Trial, design: &Design) -> Option<TrialRun> {
     let is_used = |wanted| matches!(trial.origin, Origin::Workload { id, .. } if id == wanted);
-    Some(TestBed::with_only(design.clone(), &is_used).ok()?.repeat_with_run(trial)?.1)
+    Some(TestBed::with_only(design.clone(), Purpose::Review, &is_used).ok()?.repeat_with_run(trial)?.1)
 }
 
 fn has_harm(run: Option<&TrialRun>, problem: Problem) -> bool {

@@ -17,7 +17,7 @@ mod verdict;
 pub(crate) use verdict::Doubt;
 pub use verdict::Verdict;
 
-use std::ops::ControlFlow::{Break, Continue};
+use std::ops::ControlFlow::{self, Break, Continue};
 
 use self::pending::Pending;
 use super::assessments::{Assessments, DesignId};
@@ -36,17 +36,6 @@ pub struct Scope {
     pub has_other_locks: bool,
     /// The most work to do.
     pub budget: Budget,
-}
-
-/// How far [`Review::next_tests_of_current`] goes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Rigor {
-    /// The ordinary runs. A design that fails without a fault gets no faults.
-    Runs,
-    /// The model checker also attacks it without a fault.
-    SearchWithoutFaults,
-    /// Each condition gets its runs and its search, whatever has failed under the others.
-    SearchAll,
 }
 
 /// What a review is doing.
@@ -97,7 +86,7 @@ impl Review {
         }
     }
 
-    /// Plans the tests without a fault and under `conditions`, for [`Review::next_tests_of_current`]. Unless the
+    /// Plans the tests without a fault and under `conditions`, for [`Review::next_full_tests`]. Unless the
     /// `scope` is detailed, the runs of a condition end with the first that does damage.
     pub fn of_conditions(current: TestBed, conditions: impl IntoIterator<Item = Condition>, scope: Scope) -> Review {
         let others = conditions.into_iter().filter(|condition| *condition != Condition::NoFault);
@@ -114,23 +103,39 @@ impl Review {
         }
     }
 
-    /// Like [`Review::next_tasks`], for a result of the current design under each condition, and no advice.
-    pub fn next_tests_of_current(&self, rigor: Rigor) -> Vec<Task> {
-        let depth = if self.scope.is_detailed { Depth::All } else { Depth::Verdict };
-        let tests = [&self.conditions[..1], &self.conditions].into_iter().try_for_each(|conditions| {
-            if rigor == Rigor::SearchAll || conditions.len() == 1 || !self.current().is_flawed() {
-                self.run(DesignId::Current, depth, conditions)?;
+    /// Like [`Review::next_tasks`], for a result of the current design under each condition, and no advice. Each
+    /// condition gets its runs and its search, whatever has failed under the others.
+    pub fn next_full_tests(&self) -> Vec<Task> {
+        self.next_tests(|conditions| {
+            self.run(DesignId::Current, self.depth(), conditions)?;
+            self.attack(DesignId::Current, conditions)
+        })
+    }
+
+    /// Like [`Review::next_full_tests`], but a design that fails without a fault gets no faults, and the model checker
+    /// at most attacks it without one.
+    pub fn next_quick_tests(&self) -> Vec<Task> {
+        let has_model_checker = self.current().runnable().is_some_and(|it| it.purpose.has_model_checker());
+        self.next_tests(|conditions| {
+            if conditions.len() == 1 || !self.current().is_flawed() {
+                self.run(DesignId::Current, self.depth(), conditions)?;
             }
-            match rigor {
-                Rigor::SearchWithoutFaults if !self.current().is_flawed() => {
-                    self.attack(DesignId::Current, &conditions[..1])
-                }
-                Rigor::SearchAll => self.attack(DesignId::Current, conditions),
-                Rigor::Runs | Rigor::SearchWithoutFaults => Continue(()),
+            if has_model_checker && !self.current().is_flawed() {
+                self.attack(DesignId::Current, &conditions[..1])?;
             }
-        });
+            Continue(())
+        })
+    }
+
+    /// Asks for the `tests` without a fault, then for those under all conditions, and then for longer searches.
+    fn next_tests(&self, tests: impl FnMut(&[Condition]) -> ControlFlow<Pending>) -> Vec<Task> {
+        let tests = [&self.conditions[..1], &self.conditions].into_iter().try_for_each(tests);
         let pending = tests.break_value().or_else(|| self.deepen(DesignId::Current, &self.conditions).break_value());
         pending.map(|Pending(tasks)| tasks).unwrap_or_default()
+    }
+
+    fn depth(&self) -> Depth {
+        if self.scope.is_detailed { Depth::All } else { Depth::Verdict }
     }
 
     /// Returns what is known about the design in the user's file.

@@ -1,0 +1,119 @@
+//! When the holder and the rival start.
+//!
+//! The rival starts together with the holder, soon after it, or so late that it reads just before the holder's update.
+//! Other start times are left to the model checker.
+
+use locklab_edits::work_time;
+use locklab_history::time::Span;
+use locklab_locks::LockSpec;
+use locklab_scenario::{Scenario, Topology};
+use locklab_simulator::planner::Fraction;
+use locklab_sweep::{FAULTY_CLIENT, FIRST_START, FailureMode, ROUND_TRIP};
+
+use super::Workload;
+use crate::schedule::Ticks;
+use crate::test_case::Rival;
+
+/// The time by which the rival's read precedes the holder's update or release.
+pub(super) const HEAD_START: Span = Span::from_millis(1);
+
+/// The time, in TTLs, by which the rival starts after the holder, so that the holder gets the lock first.
+const SOON: Fraction = Fraction::new(1, 30);
+
+/// One choice of the times in a workload. A failure mode is tested with several.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Variant {
+    /// The time from the holder's start to the rival's.
+    pub stagger: Span,
+    /// A request timeout for clients that have none.
+    pub timeout: Option<Span>,
+    /// Whether the holder first waits behind an earlier request. A session that began with that wait has less time left.
+    pub is_queued: bool,
+}
+
+impl Workload {
+    /// Returns the variants that decide a failure mode, simplest first. There is at least one.
+    pub fn variants(&self, lock: &LockSpec, failure_mode: FailureMode) -> Vec<Variant> {
+        let soon = self.soon();
+        let timeout = self.timeout_under(failure_mode);
+        // Clients that start together (a zero stagger) can split the nodes of a quorum lock between them. The holder
+        // then has a bare majority, which a fault on a single server can take away.
+        let is_quorum = matches!(self.scenario.topology_for(lock), Topology::Independent { nodes: 2.. });
+        // At a common tick, the holder is just ahead.
+        let at_ticks = self.ticks.iter().flat_map(|it| &it.staggers).map(|it| ROUND_TRIP.min(soon.stagger).max(*it));
+        let mut staggers = match self.id.pairing.rival {
+            _ if self.ticks.is_some() => at_ticks.collect(),
+            Rival::Nobody | Rival::Faster => vec![soon.stagger],
+            _ if failure_mode == FailureMode::DelayRelease => vec![soon.stagger],
+            _ if is_quorum && failure_mode.changes_server() => vec![soon.stagger, self.late_stagger(), Span::ZERO],
+            _ => vec![soon.stagger, self.late_stagger()],
+        };
+        staggers.dedup();
+        // A lease that begins with the wait has less time left if the holder has had to wait.
+        let is_partition = matches!(failure_mode, FailureMode::Partition | FailureMode::PartitionSilent);
+        let can_queue = self.waiter_renewal.is_some() && self.third.is_some() && self.ticks.is_none();
+        let queued = (is_partition && can_queue).then_some(Variant { is_queued: true, timeout, ..soon });
+        staggers.into_iter().map(|stagger| Variant { stagger, timeout, ..soon }).chain(queued).collect()
+    }
+
+    /// Returns the variants of the runs without faults.
+    pub fn fault_free_variants(&self) -> Vec<Variant> {
+        let mut staggers = vec![self.soon().stagger];
+        if let Some(ticks) = &self.ticks {
+            staggers.clone_from(&ticks.staggers);
+        } else if self.rival().is_some() {
+            staggers.extend([self.late_stagger(), Span::ZERO]);
+            staggers.extend(self.next_run.map(|next| next - HEAD_START).filter(|last| *last < self.timing.ttl));
+        }
+        staggers.into_iter().map(|stagger| Variant { stagger, ..self.soon() }).collect()
+    }
+
+    /// Returns the variants in which the rival is late for a scheduled run: it comes just before the holder's update,
+    /// or after its lease.
+    pub fn late_variants(&self) -> Vec<Variant> {
+        let Some(Ticks { period, .. }) = self.ticks else { return Vec::new() };
+        let after_lease = self.skew() + self.holder_update + self.timing.ttl + Span::from_secs(1);
+        let staggers = [after_lease.min(period - self.skew() - HEAD_START), self.late_stagger()];
+        Vec::from(staggers.map(|stagger| Variant { stagger, ..self.soon() }))
+    }
+
+    /// Returns the variant in which the rival starts just after the holder.
+    pub(super) fn soon(&self) -> Variant {
+        let work = work_time(&self.scenario.clients[usize::from(FAULTY_CLIENT.0)]);
+        Variant { stagger: SOON.of(self.timing.ttl).min(Span(work.0 / 2)), timeout: None, is_queued: false }
+    }
+
+    /// Returns the stagger at which the rival reads just before the holder's update.
+    pub(super) fn late_stagger(&self) -> Span {
+        self.stagger_before(self.holder_update)
+    }
+
+    /// Returns the stagger at which the rival reads just before `event`, a time since the holder's start.
+    pub(super) fn stagger_before(&self, event: Span) -> Span {
+        event - self.rival_read - HEAD_START
+    }
+
+    /// Returns when the holder begins to use the lock. In a failover run, it connects and then idles for as long as an
+    /// automatic failover takes, so that it can end up on a replaced master (a split brain).
+    pub fn first_start(&self, failure_mode: FailureMode) -> Span {
+        if failure_mode == FailureMode::Failover { FIRST_START + self.failover_time() } else { FIRST_START }
+    }
+
+    pub(super) fn skew(&self) -> Span {
+        self.ticks.as_ref().map_or(Span::ZERO, Ticks::skew)
+    }
+
+    /// Returns the length of a fault that holds the holder up until the rival's tick in `variant` has begun.
+    pub fn until_tick(&self, variant: Variant) -> Option<Span> {
+        let is_later = self.ticks.is_some() && variant.stagger > self.holder_update;
+        is_later.then(|| variant.stagger + self.skew() + self.soon().stagger)
+    }
+
+    /// Lets each client start by its own clock.
+    pub fn add_lags(&self, scenario: &mut Scenario) {
+        let Some(ticks) = &self.ticks else { return };
+        for (client, lag) in scenario.clients.iter_mut().zip(ticks.lags) {
+            client.starts += if client.every > Span::ZERO { ticks.lead } else { lag };
+        }
+    }
+}

@@ -1,0 +1,73 @@
+//! The run of one variant without a fault, into which a sweep injects its faults.
+
+use locklab_history::time::Time;
+use locklab_locks::LockSpec;
+use locklab_scenario::Scenario;
+use locklab_sweep::{Baseline, FailureMode, HEALTHY_CLIENT, Rejection, RunOutcome, Setup};
+
+use super::Workload;
+use super::for_runs::THIRD_CLIENT;
+use super::start_times::{HEAD_START, Variant};
+use crate::test_case::Rival;
+
+/// A workload, and the fault-free run of one of its variants.
+pub(crate) struct VariantRun<'a> {
+    pub workload: &'a Workload,
+    pub variant: Variant,
+    pub baseline: Baseline<'a>,
+}
+
+impl Workload {
+    /// Returns what all runs under a failure mode share.
+    pub fn setup<'a>(&'a self, lock: &'a LockSpec, failure_mode: FailureMode) -> Setup<'a> {
+        let (purpose, timing, timers) = (self.purpose, self.timing, &self.timers);
+        Setup {
+            lock,
+            failure_mode,
+            purpose,
+            timing,
+            timers,
+            goal: self.goal(),
+            first_start: self.first_start(failure_mode),
+        }
+    }
+
+    /// Makes the fault-free run of each variant of a failure mode, simplest first, when it is asked for.
+    pub fn variant_runs<'a>(
+        &'a self,
+        lock: &'a LockSpec,
+        mode: FailureMode,
+    ) -> impl Iterator<Item = Result<VariantRun<'a>, Rejection>> {
+        let setup = self.setup(lock, mode);
+        self.variants(lock, mode).into_iter().map(move |variant| {
+            let baseline = setup.baseline(self.scenario_for(lock, Some(mode), variant))?;
+            Ok(VariantRun { workload: self, variant, baseline })
+        })
+    }
+}
+
+impl VariantRun<'_> {
+    /// If the fault in `run` delayed the holder's update, returns the scenario with a rival that starts late enough to
+    /// read just before that update. For `DelayRelease`, the holder's release takes the place of its update.
+    pub fn with_later_rival(&self, run: &RunOutcome) -> Option<Scenario> {
+        let VariantRun { workload, variant, baseline } = self;
+        let Setup { lock, failure_mode, first_start, .. } = baseline.setup;
+        workload.rival().filter(|_| workload.id.pairing.rival != Rival::Faster && workload.ticks.is_none())?;
+        let is_release = failure_mode == FailureMode::DelayRelease;
+        let moment = if is_release { run.last_release? } else { run.last_update? };
+        let start = Time::START + first_start;
+        let stagger = workload.stagger_before(moment.since(start));
+        let is_first_variant = *variant == workload.variants(lock, failure_mode)[0];
+        // Skip the extra run if it would show nothing new: the first variant stands for all of them, the data is
+        // already corrupted, or the variant with `late_stagger` starts the rival at least this late.
+        if !is_first_variant || run.is_corrupted() || stagger <= workload.late_stagger() {
+            return None;
+        }
+        let mut scenario = baseline.scenario.clone();
+        scenario.clients[usize::from(HEALTHY_CLIENT.0)].starts = start + stagger;
+        if is_release {
+            scenario.clients[THIRD_CLIENT].starts = moment + HEAD_START;
+        }
+        Some(scenario)
+    }
+}
