@@ -25,6 +25,7 @@ mod line_diff;
 mod markup;
 pub mod mermaid;
 mod moment;
+mod requests;
 mod scene;
 mod sequence;
 mod sheet;

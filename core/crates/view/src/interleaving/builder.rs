@@ -10,10 +10,10 @@ use locklab_history::{Access, EventKind, Header, History, LeaseIndex, MessageFau
 use locklab_i18n::{Localize, Text, tr};
 
 use super::lock_rows::LockCalls;
-use super::requests::{Request, Requests};
 use super::server_rows::Keys;
 use super::{Row, RowDetail, with_result};
 use crate::Style;
+use crate::requests::{Request, Requests};
 use crate::scene::{RowLock, loss, row_locks};
 
 /// Returns the rows of the events before `end`.

@@ -11,9 +11,9 @@ use locklab_history::{
 use locklab_i18n::{Text, tr};
 
 use super::builder::{Builder, ClientProgress};
-use super::requests::Request;
 use super::with_result;
 use crate::Style;
+use crate::requests::Request;
 use crate::scene::{value, verb};
 
 impl Builder<'_> {

@@ -10,8 +10,8 @@ use locklab_history::{EventKind, GrantEvent, KeyChange, LockInfo, Mode, NodeRole
 use locklab_i18n::{Text, tr};
 
 use super::builder::Builder;
-use super::requests::{Request, ServerCommand};
 use super::with_result;
+use crate::requests::{Request, ServerCommand};
 use crate::scene::{CommandKind, loss};
 
 /// The result of a *round*: one command, or its copies to the nodes of a quorum.

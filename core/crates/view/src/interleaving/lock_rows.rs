@@ -16,8 +16,8 @@ use locklab_i18n::{Text, tr};
 
 use super::builder::Builder;
 use super::lock_outcome::{LockOutcome, Meaning, is_wait};
-use super::requests::{Request, Requests, ServerCommand};
 use super::{RowDetail, with_result};
+use crate::requests::{Request, Requests, ServerCommand};
 use crate::scene::CommandKind;
 
 /// The calls that are in progress.

@@ -26,7 +26,6 @@ mod layout;
 mod lock_outcome;
 mod lock_rows;
 mod proof;
-mod requests;
 mod server_rows;
 
 use locklab_checker::Report;

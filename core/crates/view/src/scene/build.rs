@@ -31,7 +31,7 @@ impl Builder<'_> {
         }
         self.scene.replications = replication::find(&self.scene, self.header);
         self.scene.row_locks = row_lock::row_locks(self.history);
-        for (index, meaning) in meaning::find(&self.scene, self.history) {
+        for (index, meaning) in meaning::find(&self.scene, self.history, &self.requests) {
             self.describe(index, Some(meaning));
         }
         fan::group(&mut self.scene, self.history);

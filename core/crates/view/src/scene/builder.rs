@@ -1,17 +1,17 @@
 //! A scene (a timeline) under construction, with the operations that add its marks (instants) and bars (intervals).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId, NodeId};
-use locklab_history::{ActiveFault, ActiveFaults, CellId, GrantId, Header, History, LeaseIndex, Machine};
+use locklab_history::{ActiveFault, ActiveFaults, GrantId, Header, History, LeaseIndex, Machine};
 use locklab_i18n::Text;
 
-use super::exchange_index::ExchangeIndex;
 use super::lanes::{lane_of, lanes};
 use super::{
     Bar, BarKind, Element, Highlight, LaneId, LaneOwner, Mark, MarkKind, Outline, Point, Prominence, Scene, Tone,
 };
+use crate::requests::Requests;
 
 /// Identifies a bar that a later event will close.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,9 +44,9 @@ pub(super) struct Builder<'h> {
     pub(super) changed_shard: NodeId,
     /// The point and the new master of a failover whose surviving leases have not yet moved to that master's lane.
     pub(super) pending_failover: Option<(Point, NodeId)>,
-    pub(super) exchanges: ExchangeIndex,
-    /// The cell and version of each update that was made in a transaction and has not been committed.
-    pub(super) uncommitted: BTreeSet<(CellId, u32)>,
+    pub(super) requests: Requests<'h>,
+    /// The exchange that shows each request that was sent, by the request's index.
+    pub(super) exchanges: BTreeMap<usize, u32>,
     /// Why the operation that a client has not finished yet was turned away, such as "sold out".
     pub(super) refusals: BTreeMap<ClientId, Text>,
 }
@@ -85,8 +85,8 @@ impl<'h> Builder<'h> {
             rows: BTreeMap::new(),
             changed_shard: NodeId(0),
             pending_failover: None,
-            exchanges: ExchangeIndex::default(),
-            uncommitted: BTreeSet::new(),
+            requests: Requests::new(history),
+            exchanges: BTreeMap::new(),
             refusals: BTreeMap::new(),
         }
     }

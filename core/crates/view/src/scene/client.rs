@@ -4,7 +4,7 @@ use locklab_checker::refusal;
 use locklab_explain::names;
 use locklab_history::time::{Rounded, Short, Span};
 use locklab_history::wire::{ClientId, LockId};
-use locklab_history::{ClientEvent, ClientStep, LeaveReason, LockEvent, LockFailure, Phase};
+use locklab_history::{ClientEvent, ClientStep, LeaveReason, LockEvent, LockFailure, LossReason, Phase};
 use locklab_i18n::{Text, tr};
 
 use super::builder::{BarKey, Builder};
@@ -69,11 +69,11 @@ impl Builder<'_> {
                 )
             }
             ClientEvent::Lock { lock, event } => self.on_lock_event(point, client, *lock, event),
-            ClientEvent::ResourceRequest { request, access, cell, .. } => {
-                self.on_resource_request(point, client, *request, *access, *cell)
+            ClientEvent::ResourceRequest { access, cell, .. } => {
+                self.on_resource_request(point, client, *access, *cell)
             }
-            ClientEvent::ResourceReply { request, .. } => self.on_resource_reply(point, client, *request, true),
-            ClientEvent::ResourceTimeout { request } => self.on_resource_reply(point, client, *request, false),
+            ClientEvent::ResourceReply { .. } => self.on_resource_reply(point, client),
+            ClientEvent::ResourceTimeout { .. } => self.on_no_reply(point, client, LossReason::TimedOut),
             ClientEvent::CacheHit => {
                 let description = tr!("{name} uses the cached entry", name);
                 self.add_mark(owner, point, MarkKind::Note, tone, Prominence::Normal, Text::default(), description)

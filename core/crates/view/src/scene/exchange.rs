@@ -5,7 +5,7 @@
 
 use locklab_explain::names;
 use locklab_history::time::Span;
-use locklab_history::wire::{ClientId, Command, NodeId, RequestId};
+use locklab_history::wire::{ClientId, Command, NodeId};
 use locklab_history::{Access, CellId, CodeLocation, Effect, EventKind, LossReason, Outcome, Phase};
 use locklab_i18n::{Text, tr};
 
@@ -19,32 +19,26 @@ impl Builder<'_> {
     /// Handles a network event, and returns the element of the timeline that shows it.
     pub(super) fn on_network_event(&mut self, point: Point, kind: &EventKind) -> Element {
         match kind {
-            EventKind::Sent { client, node, request, phase, location, command } => {
-                let index = self.begin_command(point, *client, *node, *phase, *location, command);
-                self.exchanges.record_command(*client, *request, command, index);
-                Element::Exchange(index)
+            EventKind::Sent { client, node, phase, location, command, .. } => {
+                Element::Exchange(self.begin_command(point, *client, *node, *phase, *location, command))
             }
             EventKind::Executed { client: None, node, command, .. } => {
                 let (node_name, command) =
                     (names::node(self.header, *node), names::command(self.header, command, None));
                 let description = tr!("{node_name} executes {command}", node_name, command);
-                // The key changes that follow come from this command, so they must not go to a client's earlier one.
-                self.exchanges.last_by_node.remove(node);
                 self.add_note(LaneOwner::Node(*node), point, Prominence::Low, description)
             }
-            EventKind::Executed { client: Some(client), node, request, phase, command, reply } => {
-                let existing = request.and_then(|request| self.exchanges.take_command(*client, request, command));
+            EventKind::Executed { client: Some(client), node, phase, command, reply, .. } => {
+                let existing = self.exchange_at(point.event as usize);
                 let index =
                     existing.unwrap_or_else(|| self.begin_command(point, *client, *node, *phase, None, command));
                 if self.targets_resource(index) {
                     // This server hosts the resource, so `on_effect` records the execution and its result.
                     return Element::Exchange(index);
                 }
-                self.exchanges.record_execution(point.time, *client, Some(*node), index);
                 let reply_text = reply.as_ref().map(|reply| Text::same(names::reply(reply)));
+                let is_duplicate = self.is_duplicate(point);
                 let exchange = &mut self.scene.exchanges[index as usize];
-                // A command that blocked has no reply yet, so its second execution is not a duplicate.
-                let is_duplicate = exchange.executed.is_some() && exchange.reply.is_some();
                 if is_duplicate {
                     let description = tr!(
                         "{request_text} is delivered again: {reply_text}",
@@ -62,8 +56,8 @@ impl Builder<'_> {
                     blocks.then(|| tr!("{request_text} (blocks)", request_text = exchange.description.clone()));
                 Element::Exchange(index)
             }
-            EventKind::Received { client, request, node, reply, .. } => {
-                let Some(index) = self.exchanges.by_request.get(&(*client, *request)).copied() else {
+            EventKind::Received { client, node, reply, .. } => {
+                let Some(index) = self.exchange_at(point.event as usize) else {
                     let (client_name, node_name) =
                         (names::client(self.header, *client), names::node(self.header, *node));
                     let description = tr!(
@@ -82,9 +76,7 @@ impl Builder<'_> {
                 }
                 Element::Exchange(index)
             }
-            EventKind::RequestFailed { client, request, reason, .. } => {
-                self.on_no_reply(point, *client, *request, *reason)
-            }
+            EventKind::RequestFailed { client, reason, .. } => self.on_no_reply(point, *client, *reason),
             EventKind::Pushed { client, node, message } => {
                 let (client_name, node_name, message) =
                     (names::client(self.header, *client), names::node(self.header, *node), names::reply(message));
@@ -103,14 +95,24 @@ impl Builder<'_> {
         }
     }
 
-    pub(super) fn on_reply_delayed(&mut self, point: Point, client: ClientId, request: RequestId, by: Span) {
-        if let Some(index) = self.exchanges.by_request.get(&(client, request)) {
-            self.scene.exchanges[*index as usize].reply_due = Some(point.time + by);
-        }
+    /// Returns the exchange of the request that an event belongs to, if that has one yet.
+    pub(super) fn exchange_at(&self, event: usize) -> Option<u32> {
+        self.exchanges.get(&self.requests.original_at(event)?).copied()
     }
 
-    pub(super) fn on_restart(&mut self, client: ClientId) {
-        self.exchanges.restart_boundary.insert(client, self.scene.exchanges.len() as u32);
+    /// Returns the exchange of a client's request that has taken effect at this instant.
+    pub(super) fn just_executed_by(&self, point: Point, client: ClientId) -> Option<u32> {
+        self.exchange_at(self.requests.just_executed_by(client, point.event as usize)?)
+    }
+
+    fn is_duplicate(&self, point: Point) -> bool {
+        self.requests.at(point.event as usize).is_some_and(|request| request.is_duplicate)
+    }
+
+    pub(super) fn on_reply_delayed(&mut self, point: Point, by: Span) {
+        if let Some(index) = self.exchange_at(point.event as usize) {
+            self.scene.exchanges[index as usize].reply_due = Some(point.time + by);
+        }
     }
 
     /// Handles a client's request to the resource.
@@ -118,21 +120,15 @@ impl Builder<'_> {
         &mut self,
         point: Point,
         client: ClientId,
-        request: RequestId,
         access: Access,
         cell: CellId,
     ) -> Element {
-        let restart_boundary = self.exchanges.restart_boundary.get(&client).copied().unwrap_or(0);
-        let existing = self.exchanges.by_request.get(&(client, request)).copied();
-        // If a server hosts the resource, the request already has an exchange as a command to that server. An exchange
-        // from before the client's restart is another request that had the same id.
-        if let Some(index) = existing.filter(|index| *index >= restart_boundary) {
+        // If a server hosts the resource, the request already has an exchange as a command to that server.
+        if let Some(index) = self.exchange_at(point.event as usize) {
             self.redirect_to_resource(index, access, cell);
             return Element::Exchange(index);
         }
-        let index = self.begin_resource_request(point, client, access, cell);
-        self.exchanges.by_request.insert((client, request), index);
-        Element::Exchange(index)
+        Element::Exchange(self.begin_resource_request(point, client, access, cell))
     }
 
     fn targets_resource(&self, index: u32) -> bool {
@@ -144,10 +140,9 @@ impl Builder<'_> {
         if let Some(element) = self.follow_transaction(point, effect) {
             return element;
         }
-        let existing = self.exchanges.by_request.get(&(effect.client, effect.request)).copied();
+        let existing = self.exchange_at(point.event as usize);
         let index =
             existing.unwrap_or_else(|| self.begin_resource_request(point, effect.client, effect.access, effect.cell));
-        self.exchanges.record_execution(point.time, effect.client, None, index);
         let accepted = effect.outcome.result().is_some();
         let resource = self.header.resource_of(effect.cell);
         if effect.outcome == Outcome::Refused {
@@ -155,10 +150,10 @@ impl Builder<'_> {
         }
         let reply_text = messages::outcome(resource, effect);
         let token = self.display_token(effect.token.as_ref());
-        let exchange = &mut self.scene.exchanges[index as usize];
-        if exchange.outcome.is_some() {
+        if self.is_duplicate(point) {
             return self.on_duplicate_effect(point, effect, reply_text);
         }
+        let exchange = &mut self.scene.exchanges[index as usize];
         exchange.executed.get_or_insert(point);
         exchange.outcome = Some(effect.outcome.clone());
         exchange.access = Some(effect.access);
@@ -195,18 +190,9 @@ impl Builder<'_> {
         self.add_mark(owner, point, MarkKind::Note, Tone::Fault, Prominence::High, label, description)
     }
 
-    /// Handles the resource's reply, or a timeout if `received` is false.
-    pub(super) fn on_resource_reply(
-        &mut self,
-        point: Point,
-        client: ClientId,
-        request: RequestId,
-        received: bool,
-    ) -> Element {
-        if !received {
-            return self.on_no_reply(point, client, request, LossReason::TimedOut);
-        }
-        let Some(index) = self.exchanges.by_request.get(&(client, request)).copied() else {
+    /// Handles the resource's reply.
+    pub(super) fn on_resource_reply(&mut self, point: Point, client: ClientId) -> Element {
+        let Some(index) = self.exchange_at(point.event as usize) else {
             let name = names::client(self.header, client);
             let description = tr!("{name} receives the resource's reply", name);
             return self.add_note(LaneOwner::Client(client), point, Prominence::Low, description);
@@ -215,8 +201,8 @@ impl Builder<'_> {
         Element::Exchange(index)
     }
 
-    fn on_no_reply(&mut self, point: Point, client: ClientId, request: RequestId, reason: LossReason) -> Element {
-        let Some(index) = self.exchanges.by_request.get(&(client, request)).copied() else {
+    pub(super) fn on_no_reply(&mut self, point: Point, client: ClientId, reason: LossReason) -> Element {
+        let Some(index) = self.exchange_at(point.event as usize) else {
             let (name, reason) = (names::client(self.header, client), messages::loss(reason));
             return self.add_note(
                 LaneOwner::Client(client),
@@ -285,6 +271,7 @@ impl Builder<'_> {
         request_text: Text,
     ) -> u32 {
         let index = self.scene.exchanges.len() as u32;
+        self.exchanges.extend(self.requests.original_at(sent.event as usize).map(|request| (request, index)));
         self.scene.exchanges.push(Exchange {
             client: self.lane(LaneOwner::Client(client)),
             server: self.lane(server),

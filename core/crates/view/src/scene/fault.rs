@@ -35,18 +35,13 @@ impl Builder<'_> {
         };
         match *fault {
             FaultEvent::Crashed { client } => {
-                // A lease that ends with the session is not an effect of the client's last request.
-                self.exchanges.last_by_client.remove(&client);
                 self.close(BarKey::Work(client), point);
                 for lock in 0..self.header.locks.len() as u8 {
                     self.close(BarKey::Waiting(client, LockId(lock)), point);
                 }
             }
-            FaultEvent::Reply { client, request, fault: MessageFault::Delayed(by), .. } => {
-                self.on_reply_delayed(point, client, request, by);
-            }
+            FaultEvent::Reply { fault: MessageFault::Delayed(by), .. } => self.on_reply_delayed(point, by),
             FaultEvent::StepFailed { client } => self.close(BarKey::Work(client), point),
-            FaultEvent::Restarted { client } => self.on_restart(client),
             FaultEvent::FailureDetected { node } => {
                 let sentinels = self.header.nodes.iter().position(|node| node.role == NodeRole::Sentinel);
                 owner = LaneOwner::Node(sentinels.map_or(node, |index| NodeId(index as u8)));

@@ -134,7 +134,8 @@ impl Builder<'_> {
         let owner = LaneOwner::Node(node);
         let tone = creator.map_or(Tone::Plain, Tone::Client);
         let description = messages::key_changed(&names::node(self.header, node), key, change);
-        let causing_exchange = self.exchanges.just_executed(point.time, node);
+        let causing_exchange =
+            self.requests.just_executed_on(node, point.event as usize).and_then(|event| self.exchange_at(event));
         self.changed_shard = self.header.shard_of(node);
         // The master's lane already shows the lease, so only other servers get a bar for the key.
         let shows_leases = self.lease_lane(LockId(0)) == owner;
@@ -232,7 +233,7 @@ impl Builder<'_> {
 
     /// Attaches an effect to the exchange just executed for client `by`, if any, and returns its index.
     fn attach_effect(&mut self, point: Point, by: Option<ClientId>, description: Text) -> Option<u32> {
-        let index = self.exchanges.just_executed_by(point.time, by?)?;
+        let index = self.just_executed_by(point, by?)?;
         self.scene.exchanges[index as usize].effects.push(description);
         Some(index)
     }

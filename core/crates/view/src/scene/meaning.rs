@@ -6,12 +6,11 @@
 
 use locklab_explain::names;
 use locklab_history::wire::{ClientId, Command, Reply};
-use locklab_history::{
-    ActiveLeases, ClientEvent, CodeLocation, Event, EventKind, GrantEvent, History, LockEvent, Phase,
-};
+use locklab_history::{ActiveLeases, ClientEvent, CodeLocation, EventKind, GrantEvent, History, LockEvent, Phase};
 use locklab_i18n::{Text, tr};
 
 use super::{Element, Scene, fan};
+use crate::requests::Requests;
 
 /// A command that a server executed and answered without an error.
 struct Execution<'h> {
@@ -51,8 +50,8 @@ impl Execution<'_> {
 }
 
 /// Returns the index and the meaning of each exchange that has one. Must run before repetitions are folded.
-pub(super) fn find(scene: &Scene, history: &History) -> Vec<(u32, Text)> {
-    let executions = executions(scene, history);
+pub(super) fn find(scene: &Scene, history: &History, requests: &Requests) -> Vec<(u32, Text)> {
+    let executions = executions(scene, history, requests);
     let mut successes: Vec<&Execution> = Vec::new();
     for execution in executions.iter().filter(|execution| execution.has_succeeded) {
         if !successes.iter().any(|known| known.is_like(execution)) {
@@ -66,7 +65,7 @@ pub(super) fn find(scene: &Scene, history: &History) -> Vec<(u32, Text)> {
     meanings.collect()
 }
 
-fn executions<'h>(scene: &Scene, history: &'h History) -> Vec<Execution<'h>> {
+fn executions<'h>(scene: &Scene, history: &'h History, requests: &Requests) -> Vec<Execution<'h>> {
     let mut executions = Vec::new();
     let mut leases = ActiveLeases::default();
     // The lock that each client last asked for.
@@ -94,7 +93,8 @@ fn executions<'h>(scene: &Scene, history: &'h History) -> Vec<Execution<'h>> {
         } else {
             leases.held_by(*client).next().is_none()
         };
-        let mut changes = lease_changes(event, &history.events[position + 1..]);
+        let changes = requests.at(position).into_iter().flat_map(|request| &request.lease_changes);
+        let mut changes = changes.map(|change| &history.events[*change].kind);
         executions.push(Execution {
             exchange: index,
             phase: *phase,
@@ -107,12 +107,6 @@ fn executions<'h>(scene: &Scene, history: &'h History) -> Vec<Execution<'h>> {
         });
     }
     executions
-}
-
-/// Returns the changes of keys and leases that directly follow a command.
-fn lease_changes<'h>(command: &Event, later: &'h [Event]) -> impl Iterator<Item = &'h EventKind> {
-    let simultaneous = later.iter().take_while(|event| event.at == command.at).map(|event| &event.kind);
-    simultaneous.take_while(|kind| matches!(kind, EventKind::Key { .. } | EventKind::Grant { .. }))
 }
 
 /// Returns whether `change` is what `client` wants in `phase`. `leases` are those before the change.

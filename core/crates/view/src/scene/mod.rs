@@ -10,7 +10,6 @@ mod builder;
 mod client;
 mod command;
 mod exchange;
-mod exchange_index;
 mod fan;
 mod fault;
 mod fold;

@@ -10,27 +10,22 @@ use super::lanes::cell_owner;
 use super::{Element, MarkKind, Point, Prominence, Tone, messages};
 
 impl Builder<'_> {
-    /// Returns the element for `effect` if it commits or rolls back an earlier update. Must see every effect.
+    /// Returns the element for `effect` if it commits or rolls back an earlier update.
     pub(super) fn follow_transaction(&mut self, point: Point, effect: &Effect) -> Option<Element> {
+        if self.requests.at(point.event as usize).is_some() {
+            return None;
+        }
         let (name, cell) = (names::client(self.header, effect.client), self.header.cell_name(effect.cell));
         let (label, description) = match &effect.outcome {
-            Outcome::Uncommitted(result) => {
-                self.uncommitted.insert((effect.cell, result.version));
-                return None;
-            }
-            Outcome::Accepted(result) if effect.access.is_update() => {
-                self.uncommitted.take(&(effect.cell, result.version))?;
+            Outcome::Accepted(result) => {
                 let value = messages::value(&result.value);
                 (tr!("committed"), tr!("{name}'s update is committed: {cell} = {value}", name, cell, value))
             }
-            Outcome::RolledBack if effect.access.is_update() => {
-                (tr!("rolled back"), tr!("{name}'s update of {cell} is rolled back", name, cell))
-            }
-            _ => return None,
+            _ => (tr!("rolled back"), tr!("{name}'s update of {cell} is rolled back", name, cell)),
         };
         // If the transaction belongs to the lock, the command that releases the lock commits it.
         let is_committed = effect.outcome != Outcome::RolledBack;
-        let command = self.exchanges.just_executed_by(point.time, effect.client);
+        let command = self.just_executed_by(point, effect.client);
         let release = command.filter(|index| is_committed && self.scene.exchanges[*index as usize].is_command());
         let Some(index) = self.request_that_ends_transaction(point, effect).or(release) else {
             let (owner, tone) = (cell_owner(self.header, effect.cell), Tone::Client(effect.client));
@@ -49,11 +44,11 @@ impl Builder<'_> {
             EventKind::Effect(effect) if event.at == point.time && effect.client == update.client => Some(effect),
             _ => None,
         });
-        let end = following.find(|effect| {
+        let offset = following.position(|effect| {
             matches!(effect.access, Access::Commit | Access::Rollback)
                 || matches!(effect.outcome, Outcome::Failed { .. })
         })?;
-        let index = *self.exchanges.by_request.get(&(end.client, end.request))?;
+        let index = self.exchange_at(point.event as usize + offset)?;
         self.scene.exchanges[index as usize].outcome.is_none().then_some(index)
     }
 

@@ -13,7 +13,8 @@ use super::{Element, LaneOwner, MarkKind, Point, Prominence, Tone};
 impl Builder<'_> {
     pub(super) fn on_work(&mut self, point: Point, client: ClientId, event: WorkEvent) -> Element {
         if let WorkEvent::Started { place: WorkPlace::Database(request), .. } = event
-            && let Some(&index) = self.exchanges.by_request.get(&(client, request))
+            && let Some(sent) = self.requests.last_sent(client, request, point.event as usize)
+            && let Some(index) = self.exchange_at(sent)
         {
             let exchange = &mut self.scene.exchanges[index as usize];
             exchange.executed.get_or_insert(point);

@@ -1,4 +1,6 @@
 //! Joins the events of each request: its sending, its execution, what that changed, and its reply.
+//!
+//! The table of a run and its timeline both read this index, so they agree on what became of a request.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,6 +29,8 @@ pub(super) struct Request<'h> {
     pub is_blocked: bool,
     /// Whether this is the second delivery of another request.
     pub is_duplicate: bool,
+    /// The request that was sent, if this is a later execution of that: a duplicate, or a command that has woken up.
+    pub original: Option<usize>,
     pub fault: Option<MessageFault>,
     pub reply_fault: Option<MessageFault>,
     /// The last change that it made to a key of the lock.
@@ -58,6 +62,7 @@ pub(super) struct Requests<'h> {
     pub all: Vec<Request<'h>>,
     /// The request that each event belongs to. The commit or rollback of an update belongs to none.
     pub of_event: Vec<Option<usize>>,
+    by_id: BTreeMap<(ClientId, RequestId), Vec<usize>>,
     usual_latency: Span,
 }
 
@@ -65,13 +70,55 @@ impl<'h> Requests<'h> {
     pub fn new(history: &'h History) -> Requests<'h> {
         let mut joiner = Joiner { history, all: Vec::new(), index: Index::default() };
         let of_event = (0..history.events.len()).map(|event| joiner.on_event(event)).collect();
-        let all = joiner.all;
+        let Joiner { all, index: Index { by_id, .. }, .. } = joiner;
         let latency =
             |request: &Request| Some(history.events[request.executed?].at.since(history.events[request.sent].at));
         let mut latencies: Vec<Span> = all.iter().filter(|it| it.fault.is_none()).filter_map(latency).collect();
         latencies.sort_unstable();
         let usual_latency = latencies.get(latencies.len().saturating_sub(1) / 2).copied().unwrap_or_default();
-        Requests { history, all, of_event, usual_latency }
+        Requests { history, all, of_event, by_id, usual_latency }
+    }
+
+    /// Returns the request that an event belongs to.
+    pub fn at(&self, event: usize) -> Option<&Request<'h>> {
+        Some(&self.all[self.of_event[event]?])
+    }
+
+    /// Returns the index of the request that an event belongs to, or that of its [original](Request::original).
+    pub fn original_at(&self, event: usize) -> Option<usize> {
+        self.at(event)?.original.or(self.of_event[event])
+    }
+
+    /// Returns the event at which a client has last sent a request with this id, before the event `end`.
+    pub fn last_sent(&self, client: ClientId, id: RequestId, end: usize) -> Option<usize> {
+        self.by_id.get(&(client, id))?.iter().map(|index| self.all[*index].sent).rfind(|sent| *sent < end)
+    }
+
+    /// Returns the event of the last command that `node` has executed at the instant of `event`, and before it. Requests
+    /// to the data do not count, and an operator's command hides those before it.
+    pub fn just_executed_on(&self, node: NodeId, event: usize) -> Option<usize> {
+        let last = self.instant_before(event).find(|(position, kind)| {
+            let is_for_data = self.at(*position).is_some_and(|it| it.access.is_some());
+            matches!(kind, EventKind::Executed { node: own, .. } if *own == node) && !is_for_data
+        });
+        last.map(|(position, _)| position).filter(|position| self.of_event[*position].is_some())
+    }
+
+    /// Returns the event at which a client's last request has taken effect, at the instant of `event` and before it.
+    /// What follows a crash, such as the end of a session, is no effect of a request.
+    pub fn just_executed_by(&self, client: ClientId, event: usize) -> Option<usize> {
+        let crash = EventKind::Fault(FaultEvent::Crashed { client });
+        let positions = self.instant_before(event).take_while(|(_, kind)| **kind != crash);
+        positions
+            .map(|(position, _)| position)
+            .find(|position| self.at(*position).is_some_and(|it| it.client == client && it.executed == Some(*position)))
+    }
+
+    /// Iterates backwards over the earlier events of an event's instant.
+    fn instant_before(&self, event: usize) -> impl Iterator<Item = (usize, &'h EventKind)> {
+        let (events, now) = (&self.history.events, self.history.events[event].at);
+        let earlier = events[..event].iter().enumerate().rev().take_while(move |(_, it)| it.at == now);
+        earlier.map(|(position, it)| (position, &it.kind))
     }
 
     /// Returns the longest time between two steps that follow each other at once.
@@ -280,11 +327,13 @@ impl<'h> Joiner<'h> {
         if let Some(index) = alike.clone().rfind(|index| self.all[*index].executed.is_none()) {
             return index;
         }
-        let first = alike.next_back().map(|index| &self.all[index]);
+        let previous = alike.next_back();
+        let original = previous.map(|index| self.all[index].original.unwrap_or(index));
+        let first = previous.map(|index| &self.all[index]);
         let (command, access) = first.map_or((None, None), |first| (first.command, first.access));
         // A command that was blocked is executed again when it wakes up.
         let is_duplicate = first.is_some_and(|first| !first.is_blocked);
-        self.add(id, Request { client, command, access, sent: event, is_duplicate, ..Request::default() })
+        self.add(id, Request { client, command, access, sent: event, is_duplicate, original, ..Request::default() })
     }
 
     fn executing(&self, event: usize, client: ClientId) -> Option<usize> {
