@@ -5,17 +5,19 @@
 //!
 //! An *order branch* runs the events of one [instant](locklab_history::time::Time) in another order.
 
+mod follow;
+pub(super) use follow::MAX_ENDLESS_STEPS;
+mod snapshots;
+
 use locklab_checker::Property;
 use locklab_history::choices::ChoicePoint;
 use locklab_history::time::{Span, Time};
 use locklab_history::{EndReason, Event, EventKind};
-use locklab_simulator::{StepStatus, idle_limit};
-use smallvec::SmallVec;
+use locklab_simulator::StepStatus;
 
 use super::answer::PropertyState;
 use super::frontier::{BranchKind, BranchPoints, PathSuffix};
 use super::lane::{Outlook, SearchLane};
-use super::races::RaceFreeSteps;
 use super::replayer::{CheckedWorld, Position, RunId, RunTree};
 use super::state::StateHash;
 use super::{Reductions, Search};
@@ -27,19 +29,6 @@ pub(super) struct Expander<'a> {
     pub lane: &'a mut SearchLane,
     pub runs: RunTree<'a>,
 }
-
-/// A run *yields* (waits for the rest of its layer) after this many steps, and again at each power of two.
-const FIRST_YIELD_STEP: u32 = 256;
-
-/// A run also yields at each multiple of this many steps, to keep cancellation prompt.
-const YIELD_INTERVAL: u32 = 4_096;
-
-/// A run that is known to be [endless](super::termination) is abandoned at this step. Nearly all such runs revisit a
-/// state earlier.
-pub(super) const MAX_ENDLESS_STEPS: u32 = 4_096;
-
-/// The most steps to look ahead for the end of an instant, which never comes if a client retries without waiting.
-const MAX_INSTANT_STEPS: u32 = 512;
 
 impl Expander<'_> {
     /// Follows the run that makes only default choices.
@@ -191,142 +180,6 @@ impl Expander<'_> {
         suffix.push(self.open_choice_points(&world, 0));
         self.follow(&mut world, status, suffix, true);
         self.lane.replayer.recycle(world);
-    }
-
-    /// Follows a run with default choices until it ends or reaches a visited state. `suffix` collects its branches.
-    fn follow(&mut self, world: &mut CheckedWorld, mut status: StepStatus, mut suffix: PathSuffix, has_yielded: bool) {
-        let mut last_step_was_default = has_yielded;
-        let mut own_states = SmallVec::<[u64; 32]>::new();
-        let mut fingerprinted_at = None;
-        let mut has_snapshot = false;
-        // A second snapshot, taken in a long stretch without cheap (non-fault) branches. Saved only if one follows.
-        let mut late_snapshot = None;
-        // `None` until the run has done nothing but retry or renew for long enough to justify looking ahead.
-        let mut outlook = None;
-        let mut race_free = RaceFreeSteps::default();
-        loop {
-            if self.search.options.reductions == Reductions::On {
-                race_free.push(world.last_footprint());
-                // `race_free` holds the instant's latest steps that do not conflict with each other. Once the instant
-                // is over, their order is known not to matter, so their order branches are dropped.
-                if !world.is_mid_instant() {
-                    suffix.remove_order_branches_in_last(race_free.len());
-                    race_free.clear();
-                }
-            }
-            if self.lane.replayer.unsupported.is_some() {
-                return;
-            }
-            self.record_coverage(world);
-            if let StepStatus::Finished(_) = status {
-                self.lane.frontier.add(&suffix);
-                return self.check_end(world, EndReason::Idle);
-            }
-            // A forced step offers no choice. After one, a single fingerprint per instant is enough: runs that converge
-            // will still match at the next instant. A step after a clock jump is never treated as forced, because clock
-            // jumps create enough similar runs to justify the check.
-            let was_forced = self.open_choice_points(world, 0).next().is_none() && !world.follows_clock_step();
-            let can_skip_fingerprint = was_forced && fingerprinted_at == Some(world.now());
-            if self.search.options.reductions == Reductions::Off || !can_skip_fingerprint {
-                // A fingerprint counts for the instant only once an event other than an expiry has run in it.
-                fingerprinted_at = if world.has_dispatched_now() { Some(world.now()) } else { None };
-                let state = StateHash::new(world, false);
-                let state = if self.ignores_time() { state } else { state.with_reordering(world) };
-                if self.is_dominated(state, world) {
-                    return self.add_branches(suffix, world, &race_free);
-                }
-                let fingerprint = state.fingerprint(world);
-                if !self.visit(fingerprint, self.visit_cost(world, || world.now())) {
-                    self.add_branches(suffix, world, &race_free);
-                    // A default step into a known state may have closed a cycle. If that state is another run's, that
-                    // run has gone on from there, and this one could at best have the same violation earlier.
-                    let may_be_own_state = has_yielded || own_states.contains(&fingerprint);
-                    if last_step_was_default && (may_be_own_state || !self.ignores_time()) {
-                        self.check_if_endless(world);
-                    }
-                    return;
-                }
-                own_states.push(fingerprint);
-            }
-            self.check_state(world, false);
-            if self.cannot_improve_any(world) {
-                return self.add_branches(suffix, world, &race_free);
-            }
-            let position = suffix.end();
-            // An endless run can take very long to revisit a state, so look ahead as soon as the run appears idle.
-            if outlook.is_none()
-                && world.now().since(world.sink().last_activity) > idle_limit(self.lane.plan.header.liveness_timeout)
-            {
-                outlook = Some(self.lane.outlook(world));
-                if outlook == Some(Outlook::Endless) {
-                    self.check_endless(&mut world.clone());
-                }
-            }
-            if outlook == Some(Outlook::Endless) && position.step >= MAX_ENDLESS_STEPS {
-                self.lane.truncated_a_run = true;
-                return self.add_branches(suffix, world, &race_free);
-            }
-            let should_yield = position.step.is_power_of_two() || position.step.is_multiple_of(YIELD_INTERVAL);
-            if position.step >= FIRST_YIELD_STEP && should_yield {
-                // Yield, because the run might neither end nor revisit a state.
-                self.add_branches(suffix, world, &race_free);
-                self.lane.replayer.save(position, world.clone());
-                return self.lane.frontier.defer(position);
-            }
-            if suffix.is_full() {
-                let is_far_from_snapshot = has_snapshot && !suffix.has_cheap_branch();
-                late_snapshot = is_far_from_snapshot.then(|| (position, self.lane.replayer.copy(world)));
-                self.add_branches(suffix, world, &race_free);
-                suffix = PathSuffix::new(position);
-            }
-            // A snapshot is worth its memory only at the first branch point that will be explored soon.
-            // That is likely while the end of a fault or a client's start is unchosen, or if events can be reordered.
-            let wants_snapshot = !has_snapshot
-                && (world.has_open_times() || (world.has_order_choice() && self.lane.replayer.has_room()));
-            let before = wants_snapshot.then(|| self.lane.replayer.copy(world));
-            status = self.lane.replayer.step(world, &[]);
-            let has_cheap_branch = suffix.push(self.open_choice_points(world, 0));
-            if let Some(before) = before {
-                if has_cheap_branch {
-                    self.lane.replayer.save(position, before);
-                    has_snapshot = true;
-                } else {
-                    self.lane.replayer.recycle(before);
-                }
-            }
-            if has_cheap_branch && let Some((position, world)) = late_snapshot.take() {
-                self.lane.replayer.save(position, world);
-            }
-            last_step_was_default = true;
-        }
-    }
-
-    /// Adds the branches in `suffix` to the frontier, when the search stops following a run or `suffix` is full.
-    ///
-    /// The last steps, `race_free`, do not conflict with each other. Their order branches are needed only if a later
-    /// step of this instant conflicts with them, so this looks ahead to the end of the instant.
-    fn add_branches(&mut self, mut suffix: PathSuffix, world: &CheckedWorld, race_free: &RaceFreeSteps) {
-        if suffix.has_order_branch_in_last(race_free.len()) {
-            let mut ahead = self.lane.replayer.copy(world);
-            let mut race_free = race_free.clone();
-            let mut steps_ahead = 0;
-            // The number of steps at the end of `suffix` that have no conflict so far.
-            let mut undecided = race_free.len();
-            while ahead.is_mid_instant()
-                && suffix.has_order_branch_in_last(undecided)
-                && steps_ahead < MAX_INSTANT_STEPS
-            {
-                self.lane.replayer.step(&mut ahead, &[]);
-                race_free.push(ahead.last_footprint());
-                steps_ahead += 1;
-                undecided = race_free.len().saturating_sub(steps_ahead);
-            }
-            if !ahead.is_mid_instant() {
-                suffix.remove_order_branches_in_last(undecided);
-            }
-            self.lane.replayer.recycle(ahead);
-        }
-        self.lane.frontier.add(&suffix);
     }
 
     /// Checks the end-of-run properties at a revisited state, if the run repeats forever from there.
