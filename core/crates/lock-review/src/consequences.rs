@@ -12,53 +12,71 @@ use super::candidate::Candidate;
 
 /// Returns whether `mistake` explains `effect`, so that `effect` needs no finding of its own.
 pub(super) fn accounts_for(mistake: &Candidate<'_>, effect: &Candidate<'_>) -> bool {
-    // Both are occurrences of the same finding. If a fault-free run shows that the finding is a consequence, assume the
-    // same in a run with a fault, which may have ended before `explain` could see the link.
     if effect.key() == mistake.key() {
-        return mistake.cause.is_consequence
-            && mistake.entry.trial.is_fault_free()
-            && !effect.entry.trial.is_fault_free()
-            && cites_commands_of(effect, mistake);
+        return is_consequence_without_fault(mistake, effect);
     }
-    // Classes sort from most to least severe. A mistake never hides a more severe finding.
-    if effect.class < mistake.class || mistake.cause.is_negligible {
-        return false;
-    }
-    // A rule that is broken without a fault or long work does not follow from a mistake that needs a fault.
-    if effect.cause.rule.is_some() && effect.entry.trial.is_everyday_use() && !mistake.entry.trial.is_fault_free() {
-        return false;
-    }
-    match effect.cause.rule {
-        Some(rule) => cites_commands_of(effect, mistake) && also_breaks(mistake, rule, effect.cause.kind),
-        // `effect` broke no rule, so its run blames the fault. A mistake that violates the same property explains it,
-        // if that mistake needs no fault, is a defect, or is a renewal that should have kept the lease valid.
-        None => {
-            let can_explain_harm = mistake.entry.trial.is_fault_free()
-                || mistake.cause.class == CauseClass::Defect
-                || mistake.cause.rule == Some(Rule::ReliableRenewal);
-            effect.cause.class == CauseClass::Inherent
-                && can_explain_harm
-                && effect.cause.properties.iter().any(|property| mistake.cause.properties.contains(property))
+    may_hide(mistake, effect)
+        && match effect.cause.rule {
+            Some(rule) => explains_broken_rule(mistake, effect, rule),
+            None => explains_harm_of_fault(mistake, effect),
         }
-    }
 }
 
-/// Returns whether the commands that make `mistake` are bound to break `rule` too, in the way that `kind` names.
-fn also_breaks(mistake: &Candidate<'_>, rule: Rule, kind: CauseKind) -> bool {
-    match mistake.cause.rule {
-        // Commands that do not check the owner also cannot notice that their own lease has ended.
-        Some(Rule::OwnerOnly) if rule == Rule::ReportedLoss || kind == CauseKind::SelfRemoval => true,
-        // An *unconditional* mistake lacks a safeguard altogether, as `no-owner-check` does. It therefore explains the
-        // ways to break the same rule that need a race, a clock error or a fault, such as `check-then-act`.
-        Some(broken) => {
-            // `SuccessNeedsLease` shares kinds with other rules, such as `CheckThenAct` with `OwnerOnly`. A shared kind
-            // counts as a case of the rule that `mistake` broke, unless that rule is `BoundedLease`.
-            let is_shared_kind =
-                rule == Rule::SuccessNeedsLease && broken != Rule::BoundedLease && broken.variants().contains(&kind);
-            mistake.cause.kind.is_unconditional() && (broken == rule || is_shared_kind)
-        }
-        None => false,
-    }
+/// Compares two occurrences of one finding. If the run without a fault shows that it is a consequence, so it is in the
+/// run with a fault, which may have ended before `explain` could see the link.
+fn is_consequence_without_fault(fault_free: &Candidate<'_>, faulty: &Candidate<'_>) -> bool {
+    fault_free.cause.is_consequence
+        && !needs_fault(fault_free)
+        && needs_fault(faulty)
+        && cites_commands_of(faulty, fault_free)
+}
+
+/// A mistake never hides a more severe finding, and a negligible one hides none.
+fn may_hide(mistake: &Candidate<'_>, effect: &Candidate<'_>) -> bool {
+    // Classes sort from most to least severe.
+    mistake.class <= effect.class && !mistake.cause.is_negligible
+}
+
+/// Returns whether the commands that make `mistake` are bound to break `rule` too, as `effect` does.
+fn explains_broken_rule(mistake: &Candidate<'_>, effect: &Candidate<'_>, rule: Rule) -> bool {
+    // What goes wrong without a fault or long work does not follow from a mistake that needs a fault.
+    let is_independent = effect.entry.trial.is_everyday_use() && needs_fault(mistake);
+    let kind = effect.cause.kind;
+    !is_independent
+        && cites_commands_of(effect, mistake)
+        && (follows_from_unchecked_owner(mistake, rule, kind) || is_case_of_missing_safeguard(mistake, rule, kind))
+}
+
+/// Commands that do not check the owner also cannot notice that their own lease has ended. A plain `DEL` thus explains
+/// why a release reports no lost lock.
+fn follows_from_unchecked_owner(mistake: &Candidate<'_>, rule: Rule, kind: CauseKind) -> bool {
+    mistake.cause.rule == Some(Rule::OwnerOnly) && (rule == Rule::ReportedLoss || kind == CauseKind::SelfRemoval)
+}
+
+/// An *unconditional* mistake lacks a safeguard altogether, as `no-owner-check` does. It explains the ways to break the
+/// same rule that need a race, a clock error or a fault, such as `check-then-act`.
+fn is_case_of_missing_safeguard(mistake: &Candidate<'_>, rule: Rule, kind: CauseKind) -> bool {
+    let Some(broken) = mistake.cause.rule else { return false };
+    // `SuccessNeedsLease` shares kinds with other rules, such as `CheckThenAct` with `OwnerOnly`. A shared kind counts
+    // as a case of the rule that `mistake` broke, unless that rule is `BoundedLease`.
+    let is_shared_kind =
+        rule == Rule::SuccessNeedsLease && broken != Rule::BoundedLease && broken.variants().contains(&kind);
+    mistake.cause.kind.is_unconditional() && (broken == rule || is_shared_kind)
+}
+
+/// `effect` broke no rule, so its run blames the fault, as when a lease expires during long work. A mistake that
+/// violates the same property explains it if it needs no fault, is a defect, or is a renewal that should have kept the
+/// lease valid.
+fn explains_harm_of_fault(mistake: &Candidate<'_>, effect: &Candidate<'_>) -> bool {
+    let is_to_blame = !needs_fault(mistake)
+        || mistake.cause.class == CauseClass::Defect
+        || mistake.cause.rule == Some(Rule::ReliableRenewal);
+    let has_same_harm = effect.cause.properties.iter().any(|property| mistake.cause.properties.contains(property));
+    effect.cause.class == CauseClass::Inherent && is_to_blame && has_same_harm
+}
+
+fn needs_fault(candidate: &Candidate<'_>) -> bool {
+    !candidate.entry.trial.is_fault_free()
 }
 
 /// Returns whether `effect` cites every definition line that `mistake` cites. A real program has no lines, so its
