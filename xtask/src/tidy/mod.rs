@@ -1,5 +1,6 @@
 //! Project-specific lints. They run as `cargo xtask tidy` and as a unit test of this package.
 
+mod circles;
 mod code;
 mod features;
 mod imports;
@@ -13,8 +14,15 @@ use crate::violation::Violation;
 
 type Rule = fn(&Tree) -> Vec<Violation>;
 
-const RULES: &[Rule] =
-    &[crate::messages::check, imports::check, length::check, links::check, scenarios::check, translations::check];
+const RULES: &[Rule] = &[
+    crate::messages::check,
+    circles::check,
+    imports::check,
+    length::check,
+    links::check,
+    scenarios::check,
+    translations::check,
+];
 
 /// Lints the workspace. The error lists all violations, sorted by file and line.
 pub fn run() -> anyhow::Result<()> {

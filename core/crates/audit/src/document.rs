@@ -15,9 +15,8 @@ use super::clock::{date_and_time, time_of_day};
 use super::durations::Quantiles;
 use super::excerpt::LogLine;
 use super::finding::{AuditFinding, Certainty};
-use super::report::{AuditReport, FamilyReport, LogSummary, NotUnderstood};
+use super::report::{AuditReport, AuditVerdict, FamilyReport, LogSummary, NotUnderstood};
 use super::statistics::{BUCKETS_PER_TTL, HoldTime, Longest, Margin, Statistics};
-use super::verdict::AuditVerdict;
 
 /// The share of the TTL that one bar of a plot covers.
 const PERCENT_PER_BUCKET: usize = 100 / BUCKETS_PER_TTL;

@@ -60,9 +60,8 @@ pub use durations::Quantiles;
 pub use evidence::LockEvidence;
 pub use excerpt::LogLine;
 pub use finding::{AuditFinding, Certainty};
-pub use report::{AuditReport, FamilyReport, LogSummary, NotUnderstood};
+pub use report::{AuditReport, AuditVerdict, FamilyReport, LogSummary, NotUnderstood};
 pub use session::Audit;
 pub use statistics::{HoldTime, Longest, Margin, Statistics};
-pub use verdict::AuditVerdict;
 
 locklab_i18n::translations!();

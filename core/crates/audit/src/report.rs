@@ -19,7 +19,6 @@ use super::family::{Family, FamilyId};
 use super::finding::{AuditFinding, follows_from_commands, observed_findings};
 use super::hold::Hold;
 use super::statistics::Statistics;
-use super::verdict::AuditVerdict;
 
 /// The version of the JSON format that this build writes.
 pub(super) const VERSION: u32 = 2;
@@ -46,6 +45,22 @@ pub struct AuditReport {
     pub not_understood: Vec<NotUnderstood>,
     /// Remarks on accepted names that select no single finding.
     pub notes: Vec<Text>,
+}
+
+/// The result of an audit: the first of these that applies. Only the last one passes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum AuditVerdict {
+    /// There is a defect that is not accepted.
+    Defects,
+    /// The holds of a lock could not be followed.
+    NotUnderstood,
+    /// The log cannot tell the clients of a lock apart.
+    UnknownClients,
+    /// A defect may be hidden, for the reasons in [`AuditReport::incomplete`].
+    Incomplete,
+    /// The whole log was examined, and has no defect but the accepted ones.
+    NoDefect,
 }
 
 /// A lock that has no figures and no findings, because its holds could not be followed.

@@ -18,9 +18,8 @@ use super::evidence::LockEvidence;
 use super::family::Family;
 use super::line::Reader;
 use super::replay::Replay;
-use super::report::{AuditReport, FamilyReport, LogSummary, NotUnderstood, VERSION};
+use super::report::{AuditReport, AuditVerdict, FamilyReport, LogSummary, NotUnderstood, VERSION};
 use super::tally::Tally;
-use super::verdict::AuditVerdict;
 
 /// The maximum number of drafts that are reviewed.
 const MAX_REVIEWED: usize = 16;

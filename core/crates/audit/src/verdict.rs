@@ -2,28 +2,11 @@
 
 use locklab_i18n::{Text, tr};
 use locklab_lock_review::FindingClass;
-use serde::Serialize;
 
 use super::document::list_names;
-use super::report::{AuditReport, FamilyReport};
+use super::report::{AuditReport, AuditVerdict, FamilyReport};
 use super::statistics::Longest;
 use super::tally::MAX_KEY_BYTES;
-
-/// The result of an audit: the first of these that applies. Only the last one passes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum AuditVerdict {
-    /// There is a defect that is not accepted.
-    Defects,
-    /// The holds of a lock could not be followed.
-    NotUnderstood,
-    /// The log cannot tell the clients of a lock apart.
-    UnknownClients,
-    /// A defect may be hidden, for the reasons in [`AuditReport::incomplete`].
-    Incomplete,
-    /// The whole log was examined, and has no defect but the accepted ones.
-    NoDefect,
-}
 
 impl AuditReport {
     /// Decides the verdict, once all findings are known.

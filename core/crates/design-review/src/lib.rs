@@ -79,14 +79,11 @@ pub use report::{
 };
 
 mod review;
-pub use review::{Review, Scope, Stage, Verdict};
+pub use review::{Review, Scope, Stage, Task, TaskResult, Verdict};
 
 mod schedule;
 
 mod sweep;
-
-mod task;
-pub use task::{Task, TaskResult};
 
 mod test_bed;
 pub use test_bed::TestBed;

@@ -1,14 +1,10 @@
 //! The trials that real code does not get.
 //!
-//! A program is planned the same trials as a model. [`set_aside`] alone takes some of them out again, and the report's
-//! "Not covered" lists what it took. To keep a trial from real code, mark it with a [`ModelOnly`].
+//! A program is planned the same trials as a model. `planning::set_aside` alone takes some of them out again, and the
+//! report's "Not covered" lists what it took. To keep a trial from real code, mark it with a [`ModelOnly`].
 
 use locklab_i18n::{Text, tr};
 use serde::{Deserialize, Serialize};
-
-use super::budget;
-use super::state::Review;
-use super::trial::Trial;
 
 /// A kind of trial that runs only in the simulator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -40,19 +36,4 @@ impl ModelOnly {
             ModelOnly::MinorVariation => tr!("minor variations"),
         }
     }
-}
-
-/// In the review of a program, removes the trials that only a model gets, and records them for the report.
-pub(super) fn set_aside(review: &mut Review, trials: &mut Vec<Trial>) {
-    if !review.runner.is_program() {
-        return;
-    }
-    trials.retain(|trial| {
-        let is_minor = trial.variation.is_some() && !budget::is_worth_running(trial);
-        let Some(kind) = trial.model_only.or(is_minor.then_some(ModelOnly::MinorVariation)) else { return true };
-        if review.request.selects(&trial.id) {
-            review.model_only.entry(kind).or_default().push(trial.id.clone());
-        }
-        false
-    });
 }

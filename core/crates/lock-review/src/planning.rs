@@ -9,12 +9,13 @@ use locklab_locks::LockSpec;
 use super::baseline::Baseline;
 use super::evidence::{Entry, permits};
 use super::extent::ReviewExtent;
+use super::model_only::ModelOnly;
 use super::point::{Operation, Points};
 use super::profile::LockProfile;
 use super::request::{ReviewRequest, matches_filter, names_variation};
 use super::state::Review;
 use super::trial::Trial;
-use super::{client_settings, errors, model_only, point_faults, search, sweep, variations, workloads};
+use super::{budget, client_settings, errors, point_faults, search, sweep, variations, workloads};
 
 /// Adds the trials that depend on the baseline. There are none if a baseline trial gave no history.
 pub(super) fn plan_sweep(review: &mut Review) {
@@ -27,7 +28,7 @@ pub(super) fn plan_sweep(review: &mut Review) {
     review.profile = Some(profile);
     review.points = points;
 
-    model_only::set_aside(review, &mut trials);
+    set_aside(review, &mut trials);
     if review.request.is_filtered() {
         narrow_to_filters(review, &mut trials);
     }
@@ -60,7 +61,7 @@ pub(super) fn plan_follow_ups(review: &mut Review, profile: &LockProfile) {
             review.points.skip_revealed(history);
         }
     }
-    model_only::set_aside(review, &mut trials);
+    set_aside(review, &mut trials);
     if !profile.is_simulated {
         trials.retain(|trial| review.request.selects(&trial.id) || review.request.selects_variation_of(&trial.id));
         trials = review.budget.select(trials);
@@ -160,4 +161,19 @@ fn reject_unknown_filter(review: &mut Review, other_ids: &[String]) {
     let ids: Vec<&str> = own_ids.chain(other_ids).map(String::as_str).collect();
     let unknown = review.request.only.iter().find(|filter| !ids.iter().any(|id| matches_filter(id, filter)));
     review.error = unknown.map(|filter| errors::unknown_trial(filter, &ids));
+}
+
+/// In the review of a program, removes the trials that only a model gets, and records them for the report.
+fn set_aside(review: &mut Review, trials: &mut Vec<Trial>) {
+    if !review.runner.is_program() {
+        return;
+    }
+    trials.retain(|trial| {
+        let is_minor = trial.variation.is_some() && !budget::is_worth_running(trial);
+        let Some(kind) = trial.model_only.or(is_minor.then_some(ModelOnly::MinorVariation)) else { return true };
+        if review.request.selects(&trial.id) {
+            review.model_only.entry(kind).or_default().push(trial.id.clone());
+        }
+        false
+    });
 }

@@ -20,8 +20,8 @@ use super::{
     remedies, unjudged, wording,
 };
 use crate::assessments::DesignId;
+use crate::review::Depth;
 use crate::schedule::allowed_lateness;
-use crate::task::Depth;
 use crate::{Assessment, Condition, Effort, Review, Stage, Trial, Verdict};
 
 /// The result of a design review. See `docs/design-review.md` for its JSON form.

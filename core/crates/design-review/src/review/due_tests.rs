@@ -4,11 +4,11 @@ use std::ops::ControlFlow::Continue;
 
 use super::Review;
 use super::pending::{Resumable, wait_for};
+use super::task::{Depth, Task, Work};
 use crate::assessments::DesignId;
 use crate::attack::Attack;
 use crate::failure::Failure;
 use crate::lock_need::FAULTS_OF_THE_LOCK;
-use crate::task::{Depth, Task, Work};
 use crate::{Assessment, Condition};
 
 /// The tests that run at once. A counterexample then saves the work of the others.

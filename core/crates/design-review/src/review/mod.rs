@@ -4,7 +4,6 @@
 //! through `recording`. They lead to the `verdict`, and to the `remedies`.
 
 mod attempt;
-pub(crate) use attempt::{Attempt, Lookup};
 mod due_tests;
 mod pending;
 mod progress;
@@ -13,6 +12,9 @@ mod recording;
 mod remedies;
 pub(crate) use remedies::{Advice, Remedy};
 mod stages;
+mod task;
+pub(crate) use task::Depth;
+pub use task::{Task, TaskResult};
 mod verdict;
 pub(crate) use verdict::Doubt;
 pub use verdict::Verdict;
@@ -22,8 +24,7 @@ use std::ops::ControlFlow::{self, Break, Continue};
 use self::pending::Pending;
 use super::assessments::{Assessments, DesignId};
 use super::budget::{Budget, Effort};
-use super::task::Depth;
-use super::{Assessment, Condition, Task, TestBed};
+use super::{Assessment, Condition, TestBed};
 
 /// What a review covers.
 #[derive(Clone, Debug, Default)]

@@ -1,10 +1,10 @@
 //! Adds the result of a test to the assessment of its design.
 
 use super::Review;
+use super::task::{Outcome, Task, TaskResult};
 use crate::assessments::DesignId;
 use crate::attack::Attack;
 use crate::model_check::Checked;
-use crate::task::{Outcome, Task, TaskResult};
 use crate::{Condition, ConditionResult};
 
 impl Review {

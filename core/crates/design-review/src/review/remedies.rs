@@ -15,12 +15,12 @@ use locklab_sweep::FailureMode;
 
 use super::attempt::{Attempt, Joining, Lookup};
 use super::pending::{Resumable, wait_for};
+use super::task::{Depth, Task, Work};
 use super::{Review, Verdict};
 use crate::adjustment::Adjustment;
 use crate::assessments::DesignId;
 use crate::failure::{Failure, Risk};
 use crate::order::{Change, Order, Row, Side, Standing, Tested, margin};
-use crate::task::{Depth, Task, Work};
 use crate::{Condition, Trial};
 
 /// The most remedies that are listed.

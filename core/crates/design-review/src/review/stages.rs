@@ -5,11 +5,11 @@ use std::ops::ControlFlow::Continue;
 use locklab_edits::{Design, Edit};
 
 use super::pending::Resumable;
+use super::task::Depth;
 use super::{Advice, Review, Stage};
 use crate::Condition;
 use crate::assessments::DesignId;
 use crate::failure::Failure;
-use crate::task::Depth;
 
 /// The locks to which people think of moving when a Redis lease has been lost.
 const SHOWN_LOCKS: [&str; 2] = ["redlock", "etcd"];

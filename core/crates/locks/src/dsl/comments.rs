@@ -1,6 +1,7 @@
 //! Removes the comments from a definition.
 
-use super::parse::{blocks, strip_comment};
+use super::line::strip_comment;
+use super::parse::blocks;
 use super::spelling;
 
 /// Returns a valid definition without its comments. Every line keeps its number, and a script stays as it is sent.

@@ -473,3 +473,12 @@ pub(super) fn find_outside(text: &str, needle: &str, opening: &[char], closing: 
     }
     None
 }
+
+pub(super) const SECTION_KEYWORDS: [&str; 8] =
+    ["acquire", "release", "renew", "check", "parameters", "script", "holder", "shared"];
+
+/// Removes a `# comment`. Ruby's `#{key}` is not one, so that it gets an error.
+pub(super) fn strip_comment(line: &str) -> &str {
+    let is_comment = |start: &usize| !line[*start..].starts_with(" #{");
+    find_unquoted(line, " #").filter(is_comment).map_or(line, |end| line[..end].trim_end())
+}

@@ -11,7 +11,7 @@ use locklab_i18n::nearest;
 
 use super::control::{labels, unused_labels};
 use super::error::{DefinitionError, ErrorKind};
-use super::line::{LineParser, Scope, find_unquoted};
+use super::line::{LineParser, SECTION_KEYWORDS, Scope, strip_comment};
 use super::source::{SourceLine, is_name, is_reserved};
 use super::stray::{cause_of_error, misleading_word};
 use super::{
@@ -345,9 +345,6 @@ impl<'a> Declarations<'a> {
     }
 }
 
-pub(super) const SECTION_KEYWORDS: [&str; 8] =
-    ["acquire", "release", "renew", "check", "parameters", "script", "holder", "shared"];
-
 /// Splits the text at its section headers, which are the least indented lines.
 ///
 /// Drops lines outside any section, and comments and blank lines outside scripts. A recognizable header with the wrong
@@ -410,12 +407,6 @@ pub(super) fn blocks<'a>(text: &'a str, errors: &mut Vec<DefinitionError>) -> Ve
         }
     }
     blocks
-}
-
-/// Removes a `# comment`. Ruby's `#{key}` is not one, so that it gets an error.
-pub(super) fn strip_comment(line: &str) -> &str {
-    let is_comment = |start: &usize| !line[*start..].starts_with(" #{");
-    find_unquoted(line, " #").filter(is_comment).map_or(line, |end| line[..end].trim_end())
 }
 
 pub(super) fn is_script(title: &str) -> bool {

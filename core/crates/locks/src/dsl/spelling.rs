@@ -4,8 +4,7 @@
 //! it is syntax. Arguments, strings, comments, Lua and the user's own names stay as they are, and so does every offset.
 
 use super::cases::split_unquoted;
-use super::line::{command_names, find_unquoted};
-use super::parse::{SECTION_KEYWORDS, strip_comment};
+use super::line::{SECTION_KEYWORDS, command_names, find_unquoted, strip_comment};
 use super::{CaseAction, FENCE, Part};
 
 const HEADER_OPTIONS: &str = "reentrant if acquired on a quorum every request unconditionally retrying until expiry";

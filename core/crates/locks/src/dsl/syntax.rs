@@ -3,8 +3,8 @@
 use std::fmt;
 
 use super::cases::split_unquoted;
-use super::line::{find_unquoted, is_command_name};
-use super::parse::{blocks, is_script, keyword, strip_comment};
+use super::line::{find_unquoted, is_command_name, strip_comment};
+use super::parse::{blocks, is_script, keyword};
 
 /// One line of a definition. It is displayed exactly as it was written, unless its `code` has been edited.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -9,8 +9,8 @@ use locklab_history::wire::ClientId;
 use locklab_history::{Access, EventKind, Header, History, LeaseIndex, MessageFault, OperationId, Phase};
 use locklab_i18n::{Localize, Text, tr};
 
-use super::lock_rows::LockCalls;
-use super::server_rows::Keys;
+use super::keys::Keys;
+use super::lock_calls::LockCalls;
 use super::{Row, RowDetail, with_result};
 use crate::Style;
 use crate::requests::{Request, Requests};

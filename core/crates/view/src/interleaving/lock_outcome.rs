@@ -10,32 +10,10 @@ use locklab_history::{EventKind, GrantEvent, KeyChange, LockInfo, Mode, NodeRole
 use locklab_i18n::{Text, tr};
 
 use super::builder::Builder;
+use super::lock_calls::LockOutcome;
 use super::with_result;
 use crate::requests::{Request, ServerCommand};
 use crate::scene::{CommandKind, loss};
-
-/// The result of a *round*: one command, or its copies to the nodes of a quorum.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum LockOutcome {
-    Granted,
-    /// The attempt has ended without the lock, or waits for it.
-    Refused,
-    /// The command got an error or no reply, or has met no lease of its own.
-    Failed,
-    Renewed,
-    Released,
-    /// It did something else that is worth a row, such as `WAIT`.
-    Other,
-    /// It only prepares or completes another command, as `SUBSCRIBE` does.
-    Auxiliary,
-}
-
-impl LockOutcome {
-    /// Returns whether the client has not got what it asked for.
-    pub fn is_denial(self) -> bool {
-        matches!(self, LockOutcome::Refused | LockOutcome::Failed)
-    }
-}
 
 /// A round in words.
 pub(super) struct Meaning {

@@ -4,128 +4,19 @@
 //! an [auxiliary](LockOutcome::Auxiliary) round that directly precedes or follows another is part of that one's row.
 //! A round that repeats an earlier one of the same call is only counted. Those are the retries and the renewals.
 
-use std::collections::BTreeMap;
-
 use locklab_explain::names;
-use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId, NodeId};
 use locklab_history::{
-    ClientEvent, ClientStep, EventKind, GrantEvent, Header, LockEvent, LockFailure, Phase, ServiceKind, Token,
+    ClientEvent, ClientStep, EventKind, GrantEvent, LockEvent, LockFailure, Phase, ServiceKind, Token,
 };
 use locklab_i18n::{Text, tr};
 
 use super::builder::Builder;
-use super::lock_outcome::{LockOutcome, Meaning, is_wait};
+use super::lock_calls::{LastRound, LockOutcome, Repeats, Thread};
+use super::lock_outcome::{Meaning, is_wait};
 use super::{RowDetail, with_result};
-use crate::requests::{Request, Requests, ServerCommand};
+use crate::requests::{Request, ServerCommand};
 use crate::scene::CommandKind;
-
-/// The calls that are in progress.
-pub(super) struct LockCalls {
-    /// The requests of each round, by the one that is decided first.
-    rounds: BTreeMap<usize, Vec<usize>>,
-    /// Each client's own call, and its renewals, which go on beside its steps.
-    calls: BTreeMap<(ClientId, Thread), Call>,
-    /// How often each row has been repeated, by its index.
-    repeats: BTreeMap<usize, Repeats>,
-    /// Whether a client has crashed or hung while it held a lock.
-    pub has_dead_holder: bool,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Thread {
-    Worker,
-    Watchdog,
-}
-
-#[derive(Default)]
-struct Call {
-    lock: Option<LockId>,
-    last: Option<LastRound>,
-    /// What makes two rounds alike, and the row of the first.
-    seen: Vec<(Vec<Text>, usize)>,
-    /// Whether an auxiliary round has been left for the next row.
-    has_prefix: bool,
-    /// Whether the lock has been granted or released.
-    has_result: bool,
-    is_confirming: bool,
-    /// The line of the lock definition that sent the last command, if that did not fail.
-    line: Option<u16>,
-}
-
-#[derive(Clone, Copy)]
-struct LastRound {
-    row: usize,
-    event: usize,
-    outcome: LockOutcome,
-    is_repeat: bool,
-    is_blocked: bool,
-}
-
-struct Repeats {
-    count: u32,
-    until: Time,
-    outcome: LockOutcome,
-    phase: Phase,
-}
-
-impl LockCalls {
-    pub fn new(requests: &Requests, header: &Header, detail: RowDetail) -> LockCalls {
-        let mut rounds = BTreeMap::new();
-        let mut is_taken = vec![false; requests.all.len()];
-        for index in 0..requests.all.len() {
-            if is_taken[index] {
-                continue;
-            }
-            let is_grouped = header.uses_quorum() && detail != RowDetail::Whole;
-            let copies = if is_grouped { requests.round(index) } else { vec![index] };
-            copies.iter().for_each(|copy| is_taken[*copy] = true);
-            let is_late =
-                |copy: &usize| requests.all[*copy].executed.is_some() && requests.is_slow(&requests.all[*copy]);
-            let (late, prompt): (Vec<usize>, Vec<usize>) = copies.into_iter().partition(is_late);
-            rounds.extend(late.into_iter().map(|copy| (copy, vec![copy])));
-            let order = |copy: &usize| (requests.all[*copy].executed.is_none(), requests.all[*copy].decided());
-            rounds.extend(prompt.iter().copied().min_by_key(order).map(|first| (first, prompt)));
-        }
-        LockCalls { rounds, calls: BTreeMap::new(), repeats: BTreeMap::new(), has_dead_holder: false }
-    }
-
-    /// Returns the lock that a client is acquiring or releasing, or last did.
-    pub fn lock(&self, client: ClientId) -> Option<LockId> {
-        self.calls.get(&(client, Thread::Worker))?.lock
-    }
-
-    pub fn has_result(&self, client: ClientId) -> bool {
-        self.calls.get(&(client, Thread::Worker)).is_some_and(|call| call.has_result)
-    }
-
-    /// Returns whether the last round of a client has waited for replicas to confirm its lease.
-    pub fn is_confirming(&self, client: ClientId) -> bool {
-        self.calls.get(&(client, Thread::Worker)).is_some_and(|call| call.is_confirming)
-    }
-
-    /// Returns the line of the definition at which a client is, if it is inside a call.
-    pub fn line(&self, client: ClientId) -> Option<u16> {
-        self.calls.get(&(client, Thread::Worker))?.line
-    }
-
-    /// Makes the next rounds of a client new rows, whatever they repeat.
-    pub fn interrupt(&mut self, client: ClientId) {
-        for thread in [Thread::Worker, Thread::Watchdog] {
-            let call = self.call(client, thread);
-            (call.seen, call.last) = (Vec::new(), None);
-        }
-    }
-
-    fn begin(&mut self, client: ClientId, lock: LockId) {
-        self.interrupt(client);
-        *self.call(client, Thread::Worker) = Call { lock: Some(lock), ..Call::default() };
-    }
-
-    fn call(&mut self, client: ClientId, thread: Thread) -> &mut Call {
-        self.calls.entry((client, thread)).or_default()
-    }
-}
 
 impl Builder<'_> {
     pub(super) fn on_lock_command(&mut self, index: usize) {

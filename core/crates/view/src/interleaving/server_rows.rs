@@ -1,6 +1,5 @@
 //! The rows that belong to no client: faults of the servers and the network, and leases that change by themselves.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use locklab_checker::IneffectiveFault;
@@ -17,25 +16,6 @@ use super::Row;
 use super::builder::Builder;
 use crate::Style;
 use crate::scene::{key_changed, run_ended, value};
-
-/// The keys of the lock on each server.
-#[derive(Default)]
-pub(super) struct Keys {
-    /// The creator and the expiry of each key that exists.
-    present: BTreeMap<(NodeId, Arc<str>), (ClientId, Time)>,
-    /// When each server last got a key of each client.
-    arrivals: BTreeMap<(NodeId, ClientId), Time>,
-}
-
-impl Keys {
-    /// Counts the servers on which `client` has a key that lasts beyond `time`.
-    fn count(&self, client: ClientId, time: Time, is_counted: impl Fn(NodeId) -> bool) -> u64 {
-        let lasting = self.present.iter().filter(|(_, (creator, expiry))| *creator == client && *expiry > time);
-        let mut nodes = Vec::from_iter(lasting.map(|((node, _), _)| *node).filter(|node| is_counted(*node)));
-        nodes.dedup();
-        nodes.len() as u64
-    }
-}
 
 impl Builder<'_> {
     pub(super) fn on_server_event(&mut self, kind: &EventKind) {

@@ -11,6 +11,11 @@ use locklab_scenario::SkippedRun;
 
 use super::client::Client;
 use super::side::Side;
+/// Returns the side with the record of each job [laid out](laid_out).
+pub(super) fn with_records(mut side: Side) -> Side {
+    side.cells = (0..side.cells.len()).map(|index| laid_out(&side, CellId(index as u8))).collect();
+    side
+}
 
 /// What the clients on one side of the diff do with a job. The cells of a resource share a table, and so a `Usage`.
 #[derive(Clone, Copy, Default)]
@@ -95,7 +100,7 @@ pub(super) fn stored<'s>(side: &'s Side, cell: CellId) -> Vec<&'s CellSpec> {
 /// - `INSERT INTO report_runs (id) VALUES (:run_id)` adds a row for the run;
 /// - `UPDATE invoice SET value = :value WHERE id = :id` marks the row of an item as done;
 /// - or the job has both: a row, as for its fencing token, and one for each run.
-pub(super) fn laid_out(side: &Side, cell: CellId) -> CellSpec {
+fn laid_out(side: &Side, cell: CellId) -> CellSpec {
     let mut spec = side.spec(cell).clone();
     if !spec.kind.has_shared_runs() {
         return spec;

@@ -71,7 +71,7 @@ pub struct Program {
 impl DesignCode {
     /// Returns the listing of `design`, which is `current` with some edits, or `None` if either cannot run.
     pub fn new(current: &Design, design: &Design) -> Option<DesignCode> {
-        let (old, new) = (Side::new(current)?, Side::new(design)?);
+        let (old, new) = (job::with_records(Side::new(current)?), job::with_records(Side::new(design)?));
         let is_diff = !design.edits.is_empty() && current.scenario != design.scenario;
         let mut programs: Vec<Program> = Vec::new();
         let mut all_rows = Vec::new();

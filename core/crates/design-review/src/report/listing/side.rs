@@ -14,7 +14,6 @@ use locklab_servers::database::Engine;
 use locklab_simulator::Plan;
 
 use super::database_lock::DatabaseLock;
-use super::job;
 
 /// The design in the file, or the recommended one.
 pub(super) struct Side<'a> {
@@ -37,9 +36,7 @@ impl<'a> Side<'a> {
         let cells = plan.data.cells.iter().zip(design.scenario.cells());
         let cells = Vec::from_iter(cells.map(|(spec, (_, resource))| printed(spec, resource, &design.scenario)));
         let claims = cells.iter().map(claims).collect();
-        let mut side = Side { design, plan, dialect, cells, claims };
-        side.cells = (0..side.cells.len()).map(|index| job::laid_out(&side, CellId(index as u8))).collect();
-        Some(side)
+        Some(Side { design, plan, dialect, cells, claims })
     }
 
     /// Returns the library through which the clients lock. A patch of its commands keeps it.

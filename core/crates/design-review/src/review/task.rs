@@ -1,21 +1,21 @@
 //! The pieces of work in a review. They only read the review, so that many can run at once.
 
-use super::assessments::DesignId;
-use super::attack::Attack;
-use super::budget::Effort;
-use super::model_check::{Checked, Meter, ModelCheck};
-use super::review::{Attempt, Lookup};
-use super::{Assessment, Condition, ConditionResult, Review, TestBed};
+use super::attempt::{Attempt, Lookup};
+use crate::assessments::DesignId;
+use crate::attack::Attack;
+use crate::budget::Effort;
+use crate::model_check::{Checked, Meter, ModelCheck};
+use crate::{Assessment, Condition, ConditionResult, Review, TestBed};
 
 /// One piece of work on one design.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Task {
-    pub(super) design: DesignId,
-    pub(super) work: Work,
+    pub(crate) design: DesignId,
+    pub(crate) work: Work,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Work {
+pub(crate) enum Work {
     Runs(Condition, Depth),
     /// See [`TestBed::withstands_failure_of_lock`]. Like a model check, it has a limit on its states.
     FailureOfLock(usize),
@@ -28,7 +28,7 @@ pub(super) enum Work {
 
 /// How many of a condition's runs are needed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Depth {
+pub(crate) enum Depth {
     /// Up to the first that damages the data.
     Verdict,
     All,
@@ -37,12 +37,12 @@ pub(super) enum Depth {
 /// The result of a [`Task`].
 #[derive(Debug)]
 pub struct TaskResult {
-    pub(super) outcome: Outcome,
-    pub(super) effort: Effort,
+    pub(crate) outcome: Outcome,
+    pub(crate) effort: Effort,
 }
 
 #[derive(Debug)]
-pub(super) enum Outcome {
+pub(crate) enum Outcome {
     Runs(Box<ConditionResult>),
     WithstandsFailureOfLock(bool),
     ModelCheck(Attack, Checked, usize),
