@@ -2,7 +2,7 @@
 
 use locklab_checker::Harm;
 use locklab_design_review::{
-    Adjustment, Assessment, Budget, Condition, ConditionResult, Review, Scope, Task, TestBed, Trial, checked_run,
+    Adjustment, Assessment, Budget, Condition, ConditionResult, Review, Scope, Task, TestBed, TestRun, checked_run,
     replay_code,
 };
 use locklab_edits::Design;
@@ -78,15 +78,15 @@ impl<'a> Tests<'a> {
         if let Some(verdict) = self.inconclusive(fault.base(), &finding.result.verdict) {
             return without_runs(verdict);
         }
-        let trial = assessment.example(finding, self.is_detailed);
-        let run = trial.as_ref().filter(|_| self.is_detailed).and_then(|it| checked_run(&assessment.design, it));
+        let test_run = assessment.example(finding, self.is_detailed);
+        let run = test_run.as_ref().filter(|_| self.is_detailed).and_then(|it| checked_run(&assessment.design, it));
         let has_threshold = self.is_detailed && finding.has_damage();
         let result = CellResult {
             verdict: verdict(finding),
             undecided: finding.result.undecided.clone().or(finding.outdated_read().map(|read| read.clause())),
             coverage: if self.is_detailed { coverage(test_bed, condition) } else { Text::default() },
             threshold: has_threshold.then(|| threshold(self.design, test_bed, fault)).flatten(),
-            worst_run: trial.as_ref().zip(run.as_ref()).map(|(Trial { scenario, outcome, .. }, run)| WorstRun {
+            worst_run: test_run.as_ref().zip(run.as_ref()).map(|(TestRun { scenario, outcome, .. }, run)| WorstRun {
                 faults: (!scenario.faults.is_empty()).then(|| format_faults(&scenario.faults, &run.history.header)),
                 violated: outcome.violated.clone(),
             }),
@@ -95,9 +95,9 @@ impl<'a> Tests<'a> {
         CompareCell {
             fault,
             result,
-            replay_code: trial
+            replay_code: test_run
                 .filter(|_| !self.omits_replay_codes)
-                .and_then(|trial| replay_code(&assessment.design, &trial)),
+                .and_then(|test_run| replay_code(&assessment.design, &test_run)),
             explanation: run.map(|run| run.explanation.texts()).unwrap_or_default(),
             is_search_cut_short: assessment.cut_short().contains(&condition),
         }
@@ -152,7 +152,7 @@ fn deserves_search(assessment: &Assessment, is_stopped: &mut dyn FnMut() -> bool
 /// A request that fails without a fault is no outage if the store has rejected it.
 fn verdict(finding: &ConditionResult) -> CellVerdict {
     match finding.harms.first_key_value() {
-        Some((Harm::FailedRequest, trial)) if trial.outcome.rejected => CellVerdict::Rejected,
+        Some((Harm::FailedRequest, test_run)) if test_run.outcome.rejected => CellVerdict::Rejected,
         _ => finding.result.verdict.clone(),
     }
 }

@@ -10,7 +10,7 @@ use locklab_sweep::{FAULTY_CLIENT, FailureMode};
 use super::condition::Condition;
 use super::expected::Expected;
 use super::test_bed::TestBed;
-use super::trial::Trial;
+use super::test_run::TestRun;
 use super::workload::Staging;
 
 /// Each kind of fault that a search injects, with the failure modes that it includes. A counterexample is listed under
@@ -66,8 +66,8 @@ impl Attack {
     }
 
     /// Returns the condition that describes a counterexample. The jump of a clock may be that of a server.
-    pub fn condition_of(self, trial: &Trial) -> Condition {
-        match (self, trial.scenario.faults.first().map(|fault| &fault.kind)) {
+    pub fn condition_of(self, test_run: &TestRun) -> Condition {
+        match (self, test_run.scenario.faults.first().map(|fault| &fault.kind)) {
             (Attack::Any(..), Some(FaultKind::ClockJump { machine: Machine::Node(_), .. })) => {
                 Condition::Mode(FailureMode::ClockServer)
             }

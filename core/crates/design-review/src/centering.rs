@@ -9,7 +9,7 @@ use locklab_history::time::{Span, Time};
 use locklab_scenario::FaultKind;
 
 use crate::failure::Failure;
-use crate::{Condition, TestBed, Trial, schedule};
+use crate::{Condition, TestBed, TestRun, schedule};
 
 /// How often the search for an edge of the range halves its interval.
 const BISECTIONS: usize = 10;
@@ -19,60 +19,61 @@ const UNITS: [Span; 4] = [Span::from_secs(3_600), Span::from_secs(60), Span::fro
 
 impl TestBed {
     /// Returns the run that a report shows for a failure.
-    pub(super) fn example_of(&self, failure: &Failure) -> Trial {
-        let minimized = self.minimized((*failure.trial).clone(), failure.harm);
+    pub(super) fn example_of(&self, failure: &Failure) -> TestRun {
+        let minimized = self.minimized((*failure.test_run).clone(), failure.harm);
         self.closest_to_file(centered(self, failure.condition, &minimized))
     }
 }
 
-/// Returns a run of `design` with the same harm as `trial`, and more room for it. What the file states is kept.
-fn centered(design: &TestBed, condition: Condition, trial: &Trial) -> Trial {
-    if trial.rival().is_none() {
-        return trial.clone();
+/// Returns a run of `design` with the same harm as `test_run`, and more room for it. What the file states is kept.
+fn centered(design: &TestBed, condition: Condition, test_run: &TestRun) -> TestRun {
+    if test_run.rival().is_none() {
+        return test_run.clone();
     }
-    let trial = condition.mode().and_then(|_| with_longer_faults(design, trial)).unwrap_or_else(|| trial.clone());
+    let test_run =
+        condition.mode().and_then(|_| with_longer_faults(design, test_run)).unwrap_or_else(|| test_run.clone());
     match condition {
-        Condition::LateStart => with_round_lateness(design, &trial).unwrap_or(trial),
+        Condition::LateStart => with_round_lateness(design, &test_run).unwrap_or(test_run),
         // Any other start would be a second fault.
-        _ if keeps_schedule(design, &trial) => trial,
-        _ => with_rival_in_middle(design, &trial).unwrap_or(trial),
+        _ if keeps_schedule(design, &test_run) => test_run,
+        _ => with_rival_in_middle(design, &test_run).unwrap_or(test_run),
     }
 }
 
-/// Repeats a trial with a rival that is clearly later than the design allows, by a round time.
-fn with_round_lateness(design: &TestBed, trial: &Trial) -> Option<Trial> {
+/// Repeats a test run with a rival that is clearly later than the design allows, by a round time.
+fn with_round_lateness(design: &TestBed, test_run: &TestRun) -> Option<TestRun> {
     let margin = schedule::allowed_lateness(&design.design)?;
-    let [holder_lag, rival_lag, _] = schedule::lags(&trial.scenario);
-    let due = Time::START + (trial.scenario.clients[0].starts.since(Time::START) - holder_lag) + rival_lag;
-    let found = trial.scenario.clients.get(1)?.starts;
+    let [holder_lag, rival_lag, _] = schedule::lags(&test_run.scenario);
+    let due = Time::START + (test_run.scenario.clients[0].starts.since(Time::START) - holder_lag) + rival_lag;
+    let found = test_run.scenario.clients.get(1)?.starts;
     // The margin is that of the node with the least to spare, which may be the holder.
     let longer = |lateness: &Span| Some(round_up(*lateness + Span(lateness.0.div_ceil(5).max(1))));
     let starts = std::iter::successors(Some(margin), longer).skip(1).map(|lateness| due + lateness);
     starts.enumerate().take_while(|(attempt, start)| *attempt == 0 || *start < found).find_map(|(_, start)| {
-        let mut late = trial.clone();
+        let mut late = test_run.clone();
         late.scenario.clients[1].starts = start;
         with_same_harm(design, &late)
     })
 }
 
-/// Repeats a trial with clearly longer faults, of round durations.
-fn with_longer_faults(design: &TestBed, trial: &Trial) -> Option<Trial> {
-    let mut longer = trial.clone();
+/// Repeats a test run with clearly longer faults, of round durations.
+fn with_longer_faults(design: &TestBed, test_run: &TestRun) -> Option<TestRun> {
+    let mut longer = test_run.clone();
     let added = longer.scenario.faults.iter_mut().map(|fault| lengthen(&mut fault.kind)).max()?;
     // A rival that has to arrive near the end of the fault must come later by as much.
     let mut with_later_rivals = longer.clone();
     with_later_rivals.scenario.clients.iter_mut().skip(1).for_each(|rival| rival.starts += added);
-    let candidates = [Some(longer), (!keeps_schedule(design, trial)).then_some(with_later_rivals)];
+    let candidates = [Some(longer), (!keeps_schedule(design, test_run)).then_some(with_later_rivals)];
     candidates.iter().flatten().find_map(|candidate| with_same_harm(design, candidate))
 }
 
-/// Repeats a trial with the last client's start halfway between the earliest and the latest that do the harm.
-fn with_rival_in_middle(design: &TestBed, trial: &Trial) -> Option<Trial> {
-    let clients = &trial.scenario.clients;
+/// Repeats a test run with the last client's start halfway between the earliest and the latest that do the harm.
+fn with_rival_in_middle(design: &TestBed, test_run: &TestRun) -> Option<TestRun> {
+    let clients = &test_run.scenario.clients;
     let holder = clients.iter().min_by_key(|client| client.starts)?;
     let rival = (0..clients.len()).max_by_key(|index| clients[*index].starts).filter(|_| clients.len() > 1)?;
     let starting_at = |start: Time| {
-        let mut moved = trial.clone();
+        let mut moved = test_run.clone();
         moved.scenario.clients[rival].starts = start;
         with_same_harm(design, &moved)
     };
@@ -85,17 +86,17 @@ fn with_rival_in_middle(design: &TestBed, trial: &Trial) -> Option<Trial> {
         inside
     };
     // A job can be repeated at any later time. Such a range is taken to end one more stretch of work after the holder.
-    let holder_done = trial.outcome.last_update.unwrap_or(holder.starts).max(clients[rival].starts);
+    let holder_done = test_run.outcome.last_update.unwrap_or(holder.starts).max(clients[rival].starts);
     starting_at(halfway(edge_towards(holder.starts), edge_towards(holder_done + work_time(holder))))
 }
 
-/// Runs a changed trial. Returns `None` if it then does other harm, or none.
-fn with_same_harm(design: &TestBed, changed: &Trial) -> Option<Trial> {
+/// Runs a changed test run. Returns `None` if it then does other harm, or none.
+fn with_same_harm(design: &TestBed, changed: &TestRun) -> Option<TestRun> {
     design.repeat(changed).filter(|repeated| repeated.is_like(changed))
 }
 
-fn keeps_schedule(design: &TestBed, trial: &Trial) -> bool {
-    design.workload_of(trial.origin).is_some_and(|workload| workload.ticks.is_some())
+fn keeps_schedule(design: &TestBed, test_run: &TestRun) -> bool {
+    design.workload_of(test_run.origin).is_some_and(|workload| workload.ticks.is_some())
 }
 
 fn halfway(one: Time, other: Time) -> Time {

@@ -7,7 +7,7 @@ use locklab_edits::{Design, is_repeatable};
 use locklab_scenario::ResourceStore;
 use locklab_sweep::{CellVerdict, FailureMode};
 
-use crate::{Assessment, Condition, ConditionResult, Trial};
+use crate::{Assessment, Condition, ConditionResult, TestRun};
 
 /// The failure modes in which Redis may lose data. A crash can lead to a failover.
 const REDIS_FAILURES: [FailureMode; 5] = [
@@ -25,7 +25,7 @@ pub(crate) struct Failure {
     pub harm: Harm,
     /// Whether the harm can come from Redis losing the data, under a fault that the file does not have.
     pub is_loss_by_redis: bool,
-    pub trial: Arc<Trial>,
+    pub test_run: Arc<TestRun>,
 }
 
 /// The failures of one design that a report names in one line. There is at least one, and the worst comes first.
@@ -51,7 +51,7 @@ impl Risk {
 
 impl Assessment {
     /// Returns a run with the worst result of a finding, if there is anything to see. A typical one takes more runs.
-    pub fn example(&self, finding: &ConditionResult, is_typical: bool) -> Option<Trial> {
+    pub fn example(&self, finding: &ConditionResult, is_typical: bool) -> Option<TestRun> {
         let mut failures = self.failures().into_iter().filter(|it| it.condition == finding.condition);
         let worst = finding.harms.keys().next();
         match failures.find(|failure| Some(&failure.harm) == worst) {
@@ -67,18 +67,18 @@ impl Assessment {
     pub(crate) fn failures(&self) -> Vec<Failure> {
         let on_redis = targets_on_redis(&self.design);
         let harms = self.findings.iter().flat_map(|finding| finding.harms.iter().map(|harm| (finding.condition, harm)));
-        let mut failures = Vec::from_iter(harms.map(|(condition, (&harm, trial))| Failure {
+        let mut failures = Vec::from_iter(harms.map(|(condition, (&harm, test_run))| Failure {
             condition,
             harm,
             is_loss_by_redis: harm.damaged().is_some_and(|target| on_redis.contains(&target))
                 && REDIS_FAILURES.map(Condition::Mode).contains(&condition),
-            trial: trial.clone(),
+            test_run: test_run.clone(),
         }));
         let has_queue = self.design.writers().any(|client| client.redelivery.is_some());
-        failures.sort_by_key(|Failure { condition, harm, is_loss_by_redis, trial }| {
+        failures.sort_by_key(|Failure { condition, harm, is_loss_by_redis, test_run }| {
             let is_pressing = harm.is_lasting() || (has_queue && harm.is_unfinished_work());
             let rank = (harm.is_of_lock_alone(), *is_loss_by_redis, !is_pressing);
-            (!condition.is_expected(), rank, !trial.is_as_written(), condition.group(), *harm)
+            (!condition.is_expected(), rank, !test_run.is_as_written(), condition.group(), *harm)
         });
         failures
     }

@@ -16,7 +16,7 @@ use locklab_scenario::{ClientSettings, Fault, FaultKind, Scenario};
 use locklab_sweep::{FAULTY_CLIENT, HEALTHY_CLIENT};
 
 use crate::workload::Workload;
-use crate::{TestBed, Trial};
+use crate::{TestBed, TestRun};
 
 /// Gives the first scenario, a test, some settings of the second, its file. The third has the model of each client.
 type Restoration = fn(&mut Scenario, &Scenario, &[&ClientSettings]);
@@ -85,23 +85,23 @@ impl Workload {
 
 impl TestBed {
     /// Returns a failure with as many of the file's settings as it can have, and still do the same harm.
-    pub(super) fn closest_to_file(&self, mut trial: Trial) -> Trial {
-        let Some(workload) = self.workload_of(trial.origin) else { return trial };
-        let (file, requests) = (&self.design.scenario, workload.hosts.others_in(&trial.scenario));
+    pub(super) fn closest_to_file(&self, mut test_run: TestRun) -> TestRun {
+        let Some(workload) = self.workload_of(test_run.origin) else { return test_run };
+        let (file, requests) = (&self.design.scenario, workload.hosts.others_in(&test_run.scenario));
         let models =
-            Vec::from_iter((0..).map(ClientId).take(requests).map(|id| file.settings_of(trial.client_in_file(id))));
+            Vec::from_iter((0..).map(ClientId).take(requests).map(|id| file.settings_of(test_run.client_in_file(id))));
         for restore in RESTORATIONS {
-            let mut scenario = trial.scenario.clone();
+            let mut scenario = test_run.scenario.clone();
             restore(&mut scenario, file, &models);
-            if scenario != trial.scenario
+            if scenario != test_run.scenario
                 && let Some((closer, _)) =
-                    workload.run_to_end(&self.design, scenario, trial.choices.clone(), trial.origin)
-                && closer.is_like(&trial)
+                    workload.run_to_end(&self.design, scenario, test_run.choices.clone(), test_run.origin)
+                && closer.is_like(&test_run)
             {
-                trial = closer;
+                test_run = closer;
             }
         }
-        trial
+        test_run
     }
 }
 

@@ -10,7 +10,7 @@ use locklab_sweep::{CellResult, CellVerdict, FAULTY_CLIENT, Rejection, RunOutcom
 
 use super::condition::Condition;
 use super::test_case::Premise;
-use super::trial::{Origin, Trial};
+use super::test_run::{Origin, TestRun};
 
 /// The result of one design under one condition, also called a finding.
 #[derive(Clone, Debug)]
@@ -20,7 +20,7 @@ pub struct ConditionResult {
     /// The verdict and the run counts.
     pub result: CellResult,
     /// Each harm that was seen, with the first run that did it.
-    pub harms: BTreeMap<Harm, Arc<Trial>>,
+    pub harms: BTreeMap<Harm, Arc<TestRun>>,
     /// The worst failure of the lock alone, if that is not among the harms: it takes a fault, and the design updates
     /// data, by which it is judged. This is the one failed run that fails no review.
     pub lock_failure: Option<Harm>,
@@ -28,13 +28,13 @@ pub struct ConditionResult {
     /// Those of the file's faults that have taken effect, as if they all struck one client.
     pub(super) effective_faults: Vec<FaultKind>,
     /// The first failure of a test with each premise. Such a test gives a proviso, and no verdict.
-    pub(super) provisos: BTreeMap<Premise, Arc<Trial>>,
+    pub(super) provisos: BTreeMap<Premise, Arc<TestRun>>,
     /// The first run with an [outdated read](locklab_checker::OutdatedRead), which is not harm.
-    pub unjudged_run: Option<Arc<Trial>>,
+    pub unjudged_run: Option<Arc<TestRun>>,
     /// A run in which two clients held the lock. One with a rejected write is preferred.
-    pub(super) overlapping_run: Option<Arc<Trial>>,
+    pub(super) overlapping_run: Option<Arc<TestRun>>,
     /// The worst run, if there was a run.
-    pub worst_run: Option<Arc<Trial>>,
+    pub worst_run: Option<Arc<TestRun>>,
     /// Whether some of the ordinary runs were not made, so that the counts are lower bounds.
     pub is_partial: bool,
     tally: Tally,
@@ -84,12 +84,18 @@ impl ConditionResult {
         outcome.harms.iter().any(|harm| !(self.excuses_lock && harm.is_of_lock_alone()))
     }
 
-    /// Counts a run that had these `faults`. It is kept, and `trial` is called, only if it shows something new.
-    pub(super) fn add(&mut self, outcome: &RunOutcome, origin: Origin, faults: &[Fault], trial: impl Fn() -> Trial) {
+    /// Counts a run that had these `faults`. It is kept, and `test_run` is called, only if it shows something new.
+    pub(super) fn add(
+        &mut self,
+        outcome: &RunOutcome,
+        origin: Origin,
+        faults: &[Fault],
+        test_run: impl Fn() -> TestRun,
+    ) {
         let has_failed = self.is_failed_by(outcome);
         if let Some(premise) = origin.premise().filter(|_| outcome.outdated_read.is_none() || has_failed) {
             if has_failed {
-                self.provisos.entry(premise).or_insert_with(|| Arc::new(trial()));
+                self.provisos.entry(premise).or_insert_with(|| Arc::new(test_run()));
             }
             return;
         }
@@ -97,11 +103,11 @@ impl ConditionResult {
             self.note_effective(faults, outcome);
         }
         if outcome.outdated_read.is_some() {
-            self.unjudged_run.get_or_insert_with(|| Arc::new(trial()));
+            self.unjudged_run.get_or_insert_with(|| Arc::new(test_run()));
         }
         if outcome.overlapped && self.overlapping_run.as_ref().is_none_or(|it| outcome.rejected && !it.outcome.rejected)
         {
-            self.overlapping_run = Some(Arc::new(trial()));
+            self.overlapping_run = Some(Arc::new(test_run()));
         }
         if !self.tally.add(outcome, faults.len()) {
             return;
@@ -112,12 +118,12 @@ impl ConditionResult {
             self.lock_failure = outcome.harms.iter().copied().chain(self.lock_failure).min();
         }
         if is_worst || (has_failed && outcome.harms.iter().any(|harm| !self.has(*harm))) {
-            let trial = Arc::new(trial());
+            let test_run = Arc::new(test_run());
             for harm in outcome.harms.iter().filter(|_| has_failed) {
-                self.harms.entry(*harm).or_insert_with(|| trial.clone());
+                self.harms.entry(*harm).or_insert_with(|| test_run.clone());
             }
             if is_worst {
-                self.worst_run = Some(trial);
+                self.worst_run = Some(test_run);
             }
         }
     }
@@ -132,11 +138,11 @@ impl ConditionResult {
     }
 
     /// Adds a run from elsewhere, such as a counterexample, if its harm or its outdated read is not known yet.
-    pub(super) fn add_harmful(&mut self, trial: &Trial) {
-        let is_first_unjudged = trial.outcome.outdated_read.is_some() && self.unjudged_run.is_none();
-        let is_new = trial.origin.premise().is_some() || trial.outcome.harms.iter().any(|harm| !self.has(*harm));
+    pub(super) fn add_harmful(&mut self, test_run: &TestRun) {
+        let is_first_unjudged = test_run.outcome.outdated_read.is_some() && self.unjudged_run.is_none();
+        let is_new = test_run.origin.premise().is_some() || test_run.outcome.harms.iter().any(|harm| !self.has(*harm));
         if is_first_unjudged || is_new {
-            self.add(&trial.outcome, trial.origin, &trial.scenario.faults, || trial.clone());
+            self.add(&test_run.outcome, test_run.origin, &test_run.scenario.faults, || test_run.clone());
         }
     }
 

@@ -5,8 +5,8 @@
 //! | [`Design`](locklab_edits::Design) | A lock and the code that uses it: the file, with or without edits |
 //! | [`Condition`] | What goes wrong in a test: nothing, the file's faults, or one failure mode |
 //! | [`TestBed`] | The workloads of one design, into which the faults are injected |
-//! | [`Trial`] | One run, which can be repeated with another design |
-//! | [`ConditionResult`] | A *finding*: what the trials of one design under one condition have shown |
+//! | [`TestRun`] | One run, which can be repeated with another design |
+//! | [`ConditionResult`] | A *finding*: what the test runs of one design under one condition have shown |
 //! | [`Assessment`] | All findings of one design |
 //!
 //! # How a review gets its answer
@@ -91,8 +91,8 @@ pub use test_bed::TestBed;
 mod test_case;
 pub use test_case::Premise;
 
-mod trial;
-pub use trial::Trial;
+mod test_run;
+pub use test_run::TestRun;
 
 mod what_if;
 pub use what_if::{WhatIf, what_if};

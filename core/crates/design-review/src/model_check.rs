@@ -21,7 +21,7 @@ use super::attack::Attack;
 use super::budget::Effort;
 use super::test_bed::TestBed;
 use super::test_case::Premise;
-use super::trial::{Origin, Trial, stagger};
+use super::test_run::{Origin, TestRun, stagger};
 use super::workload::Workload;
 
 /// The states of one turn.
@@ -36,7 +36,7 @@ pub(super) enum Checked {
     OutOfStates,
     /// None did, but the search left something open that more states would not settle.
     Undecided,
-    Refuted(Box<Trial>),
+    Refuted(Box<TestRun>),
 }
 
 /// Counts the work of the searches that share a limit on states.
@@ -107,14 +107,14 @@ impl<'a> ModelCheck<'a> {
             let (progress, effort) = advance(&mut next.search);
             meter.add(effort);
             match (self.counterexample(&mut next), progress) {
-                (Some(trial), _) => return Checked::Refuted(Box::new(trial)),
+                (Some(test_run), _) => return Checked::Refuted(Box::new(test_run)),
                 (None, SearchProgress::Done) => is_decided &= self.is_complete(&next.search),
                 (None, _) => open.push_back(next),
             }
         }
         open.iter_mut().for_each(|it| it.search.accept_best());
         match open.iter_mut().find_map(|it| self.counterexample(it)) {
-            Some(trial) => Checked::Refuted(Box::new(trial)),
+            Some(test_run) => Checked::Refuted(Box::new(test_run)),
             // A search that has met a run which neither ends nor repeats has no hope of being complete.
             None if open.iter().any(|it| !has_endless_run(&it.search)) => Checked::OutOfStates,
             None if open.is_empty() && is_decided => Checked::Confirmed,
@@ -126,7 +126,7 @@ impl<'a> ModelCheck<'a> {
     fn counterexample(
         self,
         WorkloadSearch { workload, scenario, search, dismissed }: &mut WorkloadSearch,
-    ) -> Option<Trial> {
+    ) -> Option<TestRun> {
         search.answers().find_map(|(property, answer)| match answer {
             SearchAnswer::Violated(found) if !dismissed.contains(&property) => {
                 dismissed.push(property);
@@ -170,7 +170,13 @@ impl<'a> ModelCheck<'a> {
 
     /// Runs a counterexample to its end, which is also that of its fault, and judges it like any other run. Returns it
     /// if it fails, or has the outdated read that was sought.
-    fn judge(self, workload: &Workload, searched: &Scenario, search: &Search, found: &Counterexample) -> Option<Trial> {
+    fn judge(
+        self,
+        workload: &Workload,
+        searched: &Scenario,
+        search: &Search,
+        found: &Counterexample,
+    ) -> Option<TestRun> {
         let design = &self.test_bed.design;
         let mut scenario = found.apply_to(searched.clone(), search.plan());
         let is_next_run = workload.next_run.is_some_and(|next_run| stagger(&scenario) >= next_run);
@@ -182,14 +188,14 @@ impl<'a> ModelCheck<'a> {
         let has_own_length = self.attack.condition().has_own_length(design);
         let origin = Origin::of_workload(workload, self.attack.staging(&design.scenario), has_own_length);
         let design = Design { lock: self.lock.clone(), ..design.clone() };
-        let (trial, _) = workload.run_to_end(&design, scenario, recorded_choices(found.choices.clone()), origin)?;
+        let (test_run, _) = workload.run_to_end(&design, scenario, recorded_choices(found.choices.clone()), origin)?;
         // A stand-in fails by design, and is asked only about the data.
         let is_stand_in = self.lock.category == LockCategory::Unreliable;
         let excuses_lock = self.attack.condition().excuses_lock(&design);
-        let mut harms = trial.outcome.harms.iter().filter(|harm| !(excuses_lock && harm.is_of_lock_alone()));
+        let mut harms = test_run.outcome.harms.iter().filter(|harm| !(excuses_lock && harm.is_of_lock_alone()));
         let has_failed = harms.any(|harm| !is_stand_in || violates(*harm, found.property));
-        let is_unjudged = found.property == Property::NoOutdatedRead && trial.outcome.outdated_read.is_some();
-        (has_failed || is_unjudged).then_some(trial)
+        let is_unjudged = found.property == Property::NoOutdatedRead && test_run.outcome.outdated_read.is_some();
+        (has_failed || is_unjudged).then_some(test_run)
     }
 }
 

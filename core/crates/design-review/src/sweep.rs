@@ -1,7 +1,7 @@
 //! The ordinary runs of a design under a condition: each fault at each event of each workload's holder.
 
 use locklab_api::replay::ChoiceSpec;
-use locklab_edits::fix::TrialRun;
+use locklab_edits::fix::CheckedSimulation;
 use locklab_history::History;
 use locklab_history::time::Span;
 use locklab_i18n::Text;
@@ -16,8 +16,8 @@ use super::crowd::Crowd;
 use super::expected::Expected;
 use super::finding::ConditionResult;
 use super::test_bed::TestBed;
-use super::trial::with_own_retry;
-use super::trial::{Origin, Trial};
+use super::test_run::with_own_retry;
+use super::test_run::{Origin, TestRun};
 use super::workload::{Staging, Variant, VariantRun, Workload};
 
 const PROMPT_RESTART: Span = Span::from_millis(1);
@@ -107,20 +107,20 @@ impl Sweep<'_> {
     }
 
     fn run_as_written(&mut self, faults: &[Fault]) -> Result<(), End> {
-        self.add_trial(
+        self.add_test_run(
             self.test_bed.run_file(Scenario { faults: faults.to_vec(), ..self.test_bed.design.scenario.clone() }),
         )
     }
 
     fn run_crowds(&mut self, crowds: Vec<Crowd>) -> Result<(), End> {
-        crowds
-            .into_iter()
-            .try_for_each(|crowd| self.add_trial(self.test_bed.run_crowd(crowd, crowd.scenario(&self.test_bed.design))))
+        crowds.into_iter().try_for_each(|crowd| {
+            self.add_test_run(self.test_bed.run_crowd(crowd, crowd.scenario(&self.test_bed.design)))
+        })
     }
 
-    fn add_trial(&mut self, trial: Result<(Trial, TrialRun), Text>) -> Result<(), End> {
-        let (trial, _) = trial.map_err(|reason| Rejection::Untested(Untested::Incompatible(reason)))?;
-        self.finding.add(&trial.outcome, trial.origin, &trial.scenario.faults, || trial.clone());
+    fn add_test_run(&mut self, test_run: Result<(TestRun, CheckedSimulation), Text>) -> Result<(), End> {
+        let (test_run, _) = test_run.map_err(|reason| Rejection::Untested(Untested::Incompatible(reason)))?;
+        self.finding.add(&test_run.outcome, test_run.origin, &test_run.scenario.faults, || test_run.clone());
         self.check_enough()
     }
 
@@ -251,11 +251,11 @@ impl Sweep<'_> {
             Vec::new()
         };
         let run = |scenario| workload.run_to_end(&self.test_bed.design, scenario, ChoiceSpec::Defaults, origin);
-        let trials = Vec::from_iter(replacements.into_iter().filter_map(run));
-        if !trials.is_empty() {
-            return trials.into_iter().try_for_each(|trial| self.add_trial(Ok(trial)));
+        let test_runs = Vec::from_iter(replacements.into_iter().filter_map(run));
+        if !test_runs.is_empty() {
+            return test_runs.into_iter().try_for_each(|test_run| self.add_test_run(Ok(test_run)));
         }
-        self.finding.add(outcome, origin, faults, || Trial {
+        self.finding.add(outcome, origin, faults, || TestRun {
             scenario: with_faults(),
             choices: ChoiceSpec::Defaults,
             outcome: outcome.clone(),

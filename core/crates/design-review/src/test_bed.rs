@@ -46,7 +46,7 @@ impl TestBed {
         TestBed::with_only(design, purpose, &|_| true)
     }
 
-    /// Like [`TestBed::with_purpose`], with some of the workloads, for [repeating](TestBed::repeat) their trials.
+    /// Like [`TestBed::with_purpose`], with some of the workloads, for [repeating](TestBed::repeat) their test runs.
     pub(super) fn with_only(
         design: Design,
         purpose: Purpose,

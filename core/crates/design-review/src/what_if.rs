@@ -5,7 +5,7 @@
 
 use locklab_checker::RunVerdict;
 use locklab_edits::Design;
-use locklab_edits::fix::TrialRun;
+use locklab_edits::fix::CheckedSimulation;
 use locklab_history::ClientStep;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
@@ -14,7 +14,7 @@ use locklab_scenario::{FailoverMode, Fault, Milestone, Replication, Scenario, To
 use locklab_sweep::FailureMode;
 
 use crate::sweep::follows_read;
-use crate::{Condition, TestBed, Trial};
+use crate::{Condition, TestBed, TestRun};
 
 /// The lags of the replicas that a single Redis gets for a failover. One is left to acknowledge a `WAIT` afterwards.
 const LAGS: [Span; 2] = [Span::from_millis(50); 2];
@@ -91,9 +91,10 @@ fn with_fault(design: &Design, kept: &[Fault], modes: &[FailureMode]) -> Result<
     let mut reason = None;
     for mode in modes {
         let finding = test_bed.evaluate_until(Condition::Mode(*mode), &mut |so_far| so_far.has_damage());
-        if let Some((harm, trial)) = finding.harms.first_key_value() {
-            let trial = test_bed.minimized(Trial::clone(trial), *harm);
-            let runs = like_trial(design, &trial).into_iter().filter_map(|scenario| try_out(design, kept, scenario));
+        if let Some((harm, test_run)) = finding.harms.first_key_value() {
+            let test_run = test_bed.minimized(TestRun::clone(test_run), *harm);
+            let runs =
+                like_test_run(design, &test_run).into_iter().filter_map(|scenario| try_out(design, kept, scenario));
             let is_worse = |run: &WhatIf| typical.as_ref().is_none_or(|typical| run.verdict < typical.verdict);
             let worst = runs.min_by_key(|run| run.verdict);
             if let Some(harmful) = worst.filter(|run| run.verdict.is_failure() && is_worse(run)) {
@@ -124,19 +125,19 @@ impl TestBed {
     }
 }
 
-/// Returns scenarios that are ever closer to a trial: with its faults, then with its start times, and then its own.
-fn like_trial(design: &Design, trial: &Trial) -> [Scenario; 3] {
+/// Returns scenarios that are ever closer to a test run: with its faults, then with its start times, and then its own.
+fn like_test_run(design: &Design, test_run: &TestRun) -> [Scenario; 3] {
     let Scenario { name, title, question, takeaway, .. } = design.scenario.clone();
-    let with_faults = Scenario { faults: trial.scenario.faults.clone(), ..design.scenario.clone() };
+    let with_faults = Scenario { faults: test_run.scenario.faults.clone(), ..design.scenario.clone() };
     let mut with_starts = with_faults.clone();
-    let (first, tested) = (with_starts.clients[0].starts, &trial.scenario.clients);
+    let (first, tested) = (with_starts.clients[0].starts, &test_run.scenario.clients);
     if let Some(last) = with_starts.clients.last().filter(|_| tested.len() > with_starts.clients.len()) {
         with_starts.add_next_client(last.starts);
     }
     for (client, other) in with_starts.clients.iter_mut().zip(tested) {
         client.starts = first + other.starts.since(tested[0].starts);
     }
-    [with_faults, with_starts, Scenario { name, title, question, takeaway, ..trial.scenario.clone() }]
+    [with_faults, with_starts, Scenario { name, title, question, takeaway, ..test_run.scenario.clone() }]
 }
 
 /// Runs a scenario, unless it is invalid or a fault has no effect, either there or together with the `kept` faults.
@@ -144,7 +145,7 @@ fn like_trial(design: &Design, trial: &Trial) -> [Scenario; 3] {
 /// A crash, for example, must not come before a pause of the same client.
 fn try_out(design: &Design, kept: &[Fault], scenario: Scenario) -> Option<WhatIf> {
     scenario.validate().ok()?;
-    let run = TrialRun::new(design, &scenario).filter(|run| run.report.ineffective_faults.is_empty())?;
+    let run = CheckedSimulation::new(design, &scenario).filter(|run| run.report.ineffective_faults.is_empty())?;
     if !kept.is_empty() {
         try_out(design, &[], Scenario { faults: [kept, &scenario.faults].concat(), ..scenario.clone() })?;
     }

@@ -16,7 +16,7 @@ use locklab_locks::{EntryRule, ExpiryClock, HolderRule, Implementation};
 use locklab_scenario::{FaultKind, Scenario};
 
 use super::inference::{Inference, Inferred};
-use super::trials::TrialSettings;
+use super::trials::InferenceSettings;
 use super::{ClientPlan, NotApplicable, Plan};
 
 impl Plan {
@@ -72,7 +72,7 @@ impl Plan {
         let inference = Inference {
             definition,
             params: params.clone(),
-            settings: TrialSettings::new(scenario, self, index),
+            settings: InferenceSettings::new(scenario, self, index),
             has_readers: self.clients.iter().any(|client| uses(client, Mode::Shared)),
             has_client_in_both_modes: modes.contains(&None),
         };

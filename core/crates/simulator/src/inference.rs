@@ -1,4 +1,4 @@
-//! Infers the holder rule of a lock definition from its [`Trials`].
+//! Infers the holder rule of a lock definition from its [`InferenceTrials`].
 //!
 //! The trials cost far more than one run, and a review plans thousands of runs with the same few locks.
 //! Each thread therefore remembers its latest results.
@@ -12,7 +12,7 @@ use locklab_i18n::{Text, tr};
 use locklab_locks::dsl::Definition;
 use locklab_locks::{DeclaredLayout, EntryRule, LockSpec, Params, RuleMismatch};
 
-use super::trials::{Evidence, TrialSettings, Trials};
+use super::trials::{Evidence, InferenceSettings, InferenceTrials};
 
 const MAX_REMEMBERED: usize = 32;
 
@@ -28,7 +28,7 @@ pub(super) struct Inference {
     pub params: Params,
     pub has_readers: bool,
     pub has_client_in_both_modes: bool,
-    pub settings: TrialSettings,
+    pub settings: InferenceSettings,
 }
 
 /// What the trials have shown about a lock.
@@ -57,7 +57,7 @@ impl Inference {
 
     fn infer(&self, lock: &LockSpec) -> Result<Inferred, Text> {
         let Inference { definition, params, .. } = self;
-        let mut trials = Trials::new(lock, &self.settings);
+        let mut trials = InferenceTrials::new(lock, &self.settings);
         // A lock that the simulator cannot run may still run live. If it declares its lease, use that without trials.
         let mut run_trials = |mode, definition: &Definition| match trials.run_all(mode) {
             Err(_) if definition.holder.layout(params).lease.is_some() => Ok(Evidence::default()),

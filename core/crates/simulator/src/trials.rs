@@ -40,7 +40,7 @@ pub(super) struct Evidence {
 
 /// What the trials of a lock take from a scenario.
 #[derive(PartialEq)]
-pub(super) struct TrialSettings {
+pub(super) struct InferenceSettings {
     /// The common settings, without clients.
     base: Scenario,
     /// The scenario's operator commands, all at the start.
@@ -51,8 +51,8 @@ pub(super) struct TrialSettings {
     hides_names: bool,
 }
 
-impl TrialSettings {
-    pub fn new(scenario: &Scenario, plan: &Plan, lock: usize) -> TrialSettings {
+impl InferenceSettings {
+    pub fn new(scenario: &Scenario, plan: &Plan, lock: usize) -> InferenceSettings {
         let mut base = Scenario::new("trial", &plan.lock);
         (base.servers, base.lock) = (scenario.servers.clone(), scenario.lock.clone());
         (base.servers.clocks, base.servers.memory) = (Vec::new(), Memory::Available);
@@ -60,7 +60,7 @@ impl TrialSettings {
         (base.lock.retry, base.lock.backoff, base.lock.jitter) = (Span(1), Span::ZERO, Span::ZERO);
         let has_threads = scenario.clients.iter().any(|client| client.process.is_some());
         let commands = plan.faults.iter().filter(|fault| matches!(fault.kind, FaultKind::Operator { .. }));
-        TrialSettings {
+        InferenceSettings {
             base,
             commands: commands.map(|fault| fault_at(Span::ZERO, fault.kind.clone())).collect(),
             permits: plan.header.locks[lock].permits.unwrap_or(1) as usize,
@@ -70,18 +70,18 @@ impl TrialSettings {
 }
 
 /// Runs the trials of one lock.
-pub(super) struct Trials<'a> {
+pub(super) struct InferenceTrials<'a> {
     lock: &'a LockSpec,
-    settings: &'a TrialSettings,
+    settings: &'a InferenceSettings,
     /// The commands that each trial begins with.
     setup: &'a [Fault],
     /// The time that an uncontended acquire takes. It is zero unless a command blocks, like `WAIT`.
     latency: Span,
 }
 
-impl<'a> Trials<'a> {
-    pub fn new(lock: &'a LockSpec, settings: &'a TrialSettings) -> Trials<'a> {
-        Trials { lock, settings, setup: &[], latency: Span::ZERO }
+impl<'a> InferenceTrials<'a> {
+    pub fn new(lock: &'a LockSpec, settings: &'a InferenceSettings) -> InferenceTrials<'a> {
+        InferenceTrials { lock, settings, setup: &[], latency: Span::ZERO }
     }
 
     /// Runs all trials with holders in `mode`, or says why the lock cannot run at all.

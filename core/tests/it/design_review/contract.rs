@@ -142,7 +142,7 @@ fn a_balance_is_tested_only_at_amounts_that_its_operations_reach() {
     };
     let starts = |scenario: &Scenario| {
         let finding = TestBed::new(system(scenario)).unwrap().evaluate(Condition::NoFault);
-        Vec::from_iter(finding.harms.values().next().map(|trial| trial.scenario.resources[0].initial))
+        Vec::from_iter(finding.harms.values().next().map(|test_run| test_run.scenario.resources[0].initial))
     };
     assert_eq!(starts(&debits(110, "read")), [0; 0]);
     assert_eq!(starts(&debits(120, "read")), [21]);

@@ -4,7 +4,7 @@ use locklab_core::api::{self, RunSpec, ScenarioSource};
 use locklab_core::checker::{Harm, RunVerdict};
 use locklab_core::design_review::{DesignReport, DesignRequest, TestBed, Verdict, review_design};
 use locklab_core::edits::Edit;
-use locklab_core::edits::fix::{Problem, TrialRun, find_for_run};
+use locklab_core::edits::fix::{CheckedSimulation, Problem, find_for_run};
 use locklab_core::scenario::library;
 use locklab_core::sweep::FailureMode;
 
@@ -114,7 +114,7 @@ fn a_lock_in_the_database_is_taken_before_a_transaction_that_has_a_snapshot() {
 #[test]
 fn clients_that_all_went_on_during_an_outage_are_told_to_stop() {
     let design = system(&library::find("application/go-on-when-redis-is-down").unwrap().scenario());
-    let run = TrialRun::new(&design, &design.scenario).unwrap();
+    let run = CheckedSimulation::new(&design, &design.scenario).unwrap();
     let advice = find_for_run(&design, &run, Problem::of_run(&run).unwrap());
     assert_eq!(advice.tested.unwrap().fix.design.edit_ids(), ["no-on_acquire_error"]);
 }

@@ -201,13 +201,14 @@ fn a_message_fault_strikes_a_read_too() {
     let steps = "steps=['lock', 'read', '200ms', 'atomic', 'unlock']";
     let spec = with(input!("queued-deposits"), &["lock.kind=none", "deliveries=1", "timeout=1s", steps]);
     let finding = test_bed(&spec).evaluate(Condition::Mode(FailureMode::DropReply));
-    let trial = &finding.harms[&Harm::MissedRun];
-    let history = simulator::run(&trial.scenario, &trial.scenario.lock.spec().unwrap(), trial.choices.choices());
+    let test_run = &finding.harms[&Harm::MissedRun];
+    let history =
+        simulator::run(&test_run.scenario, &test_run.scenario.lock.spec().unwrap(), test_run.choices.choices());
     let fault =
         history.unwrap().history.events.into_iter().find(|event| {
             matches!(event.kind, EventKind::Fault(FaultEvent::Request { .. } | FaultEvent::Reply { .. }))
         });
-    assert!(fault.unwrap().at.since(trial.scenario.clients[0].starts).as_millis() < 200);
+    assert!(fault.unwrap().at.since(test_run.scenario.clients[0].starts).as_millis() < 200);
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use expect_test::expect_file;
 use locklab_core::Language;
 use locklab_core::api::{self, RunSpec};
-use locklab_core::edits::fix::{Change, Data, Problem, Remedy, Row, TABLE, TrialRun, find_for_run};
+use locklab_core::edits::fix::{Change, CheckedSimulation, Data, Problem, Remedy, Row, TABLE, find_for_run};
 use locklab_core::explain::Cause;
 use locklab_core::scenario::{Scenario, library};
 
@@ -113,7 +113,7 @@ fn each_row_has_a_run_that_gets_its_first_remedy() {
     let (mut covered, mut wrong) = (Vec::new(), Vec::new());
     for (index, scenario) in examples().into_iter().enumerate() {
         let design = system(&scenario);
-        let run = TrialRun::new(&design, &design.scenario).unwrap();
+        let run = CheckedSimulation::new(&design, &design.scenario).unwrap();
         let worst = run.blames().first().map(|blame| Problem::of_harm(&run, blame.harm));
         let Some(problem) = worst.or_else(|| Problem::of_run(&run)) else {
             wrong.push(format!("example {index} does not fail"));

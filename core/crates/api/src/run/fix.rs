@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 
 use locklab_checker::{Harm, Property, Report, Target};
-use locklab_edits::fix::{Advice, Caveat, Degradation, Problem, Symptom, TestedFix, TrialRun, find_for_run};
+use locklab_edits::fix::{Advice, Caveat, CheckedSimulation, Degradation, Problem, Symptom, TestedFix, find_for_run};
 use locklab_edits::{Design, wording};
 use locklab_history::time::Span;
 use locklab_history::{Environment, EventKind, History, Outcome};
@@ -106,7 +106,7 @@ struct FailedRun {
 
 impl FailedRun {
     fn solve(&self) -> Option<RunFix> {
-        let run = TrialRun::new(&self.design, &self.design.scenario)?;
+        let run = CheckedSimulation::new(&self.design, &self.design.scenario)?;
         let is_repeated = |problem: &Problem| match problem.symptom {
             Symptom::Harm(harm) => self.harms.contains(&harm),
             Symptom::Degradation(_) => self.harms.is_empty(),
@@ -165,7 +165,7 @@ fn describe(tested: &TestedFix, problem: Problem, base: &Design) -> impl Iterato
 }
 
 /// Returns the name of the first client whose request the store has rejected, if that made it fail.
-fn rejected_client(TrialRun { history, report }: &TrialRun) -> Option<String> {
+fn rejected_client(CheckedSimulation { history, report }: &CheckedSimulation) -> Option<String> {
     let rejection = history.events.iter().find_map(|event| match &event.kind {
         EventKind::Effect(effect) if matches!(effect.outcome, Outcome::Rejected { .. }) => Some(effect.client),
         _ => None,
@@ -176,7 +176,7 @@ fn rejected_client(TrialRun { history, report }: &TrialRun) -> Option<String> {
 }
 
 /// Says how the run ends without `harm`. If that was an outage, it also says what is left of it.
-fn describe_result(harm: Harm, design: &Design, run: &TrialRun) -> Text {
+fn describe_result(harm: Harm, design: &Design, run: &CheckedSimulation) -> Text {
     // The balance would lack the rejected update, and so look like the damage.
     if let Some(name) = rejected_client(run).filter(|_| harm.is_damage()) {
         return tr!("{name}'s late write is then rejected, and {name}'s request fails.", name);
@@ -202,7 +202,7 @@ fn describe_result(harm: Harm, design: &Design, run: &TrialRun) -> Text {
 }
 
 /// Gives the right figure for damaged data that is one number.
-fn describe_balance(harm: Harm, run: &TrialRun) -> Option<Text> {
+fn describe_balance(harm: Harm, run: &CheckedSimulation) -> Option<Text> {
     let (Some(Target::Resource(_)), [account]) = (harm.damaged(), &run.report.accounting.cells[..]) else {
         return None;
     };
@@ -218,7 +218,7 @@ fn describe_balance(harm: Harm, run: &TrialRun) -> Option<Text> {
     }
 }
 
-fn describe_relief(degradation: Degradation, run: &TrialRun) -> Text {
+fn describe_relief(degradation: Degradation, run: &CheckedSimulation) -> Text {
     let costs = run.report.costs(&run.history);
     match (degradation, costs.skipped) {
         (Degradation::Skipped, 0) => tr!("No run is then skipped."),
@@ -234,7 +234,7 @@ fn describe_relief(degradation: Degradation, run: &TrialRun) -> Text {
     }
 }
 
-fn describe_absence(harm: Harm, design: &Design, run: &TrialRun) -> Text {
+fn describe_absence(harm: Harm, design: &Design, run: &CheckedSimulation) -> Text {
     let unused = run.report.metrics.orphan_intervals.iter().map(|(from, until)| until.since(*from));
     let outage = unused.max().unwrap_or_default().min(design.ttl());
     match harm {

@@ -221,7 +221,7 @@ fn example(row: &Row, shown: Option<&Failure>) -> Option<Contrast> {
     if shown.is_some_and(|it| it.harm.is_like(failure.harm) && it.condition.is_like(failure.condition)) {
         return None;
     }
-    let failure = Failure { trial: assessment.runnable()?.example_of(failure).into(), ..failure.clone() };
+    let failure = Failure { test_run: assessment.runnable()?.example_of(failure).into(), ..failure.clone() };
     Contrast::new(&failure, assessment, assessment)
 }
 

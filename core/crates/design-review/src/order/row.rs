@@ -130,18 +130,18 @@ impl<'a> Row<'a> {
         if result.text() == other.text() {
             return None;
         }
-        let had = other.failures.iter().map(|it| it.trial.outcome.run_verdict).min().unwrap_or(RunVerdict::NoDamage);
+        let had = other.failures.iter().map(|it| it.test_run.outcome.run_verdict).min().unwrap_or(RunVerdict::NoDamage);
         let is_new = |failure: &&Failure| {
             let is_known = |known: &Failure| is_covered((failure.harm, result.design), (known.harm, other.design));
             // A request that the store has rejected is no further harm beside the damage that it would have done.
             let has_damage = other.failures.iter().any(|known| known.harm.is_damage());
-            if failure.harm == Harm::FailedRequest && failure.trial.outcome.rejected && has_damage {
+            if failure.harm == Harm::FailedRequest && failure.test_run.outcome.rejected && has_damage {
                 return false;
             }
             // Nor is it one, beside any other, that only the lock failed.
             !other.failures.iter().any(is_known) && (!failure.harm.is_of_lock_alone() || other.failures.is_empty())
         };
-        let graver = || result.failures.iter().find(|failure| failure.trial.outcome.run_verdict < had);
+        let graver = || result.failures.iter().find(|failure| failure.test_run.outcome.run_verdict < had);
         let harm = result.failures.iter().find(is_new).or_else(graver);
         let has_lost = |(margin, had): (Span, Span)| {
             is_much_smaller(margin.0, had.0) || self.stated.iter().any(|size| margin < *size && *size <= had)

@@ -19,8 +19,8 @@ use super::wording::{data_name, paragraph};
 use crate::crowd::Crowd;
 use crate::failure::Failure;
 use crate::test_case::Rival;
-use crate::trial::Origin;
-use crate::{Assessment, Condition, Trial, schedule};
+use crate::test_run::Origin;
+use crate::{Assessment, Condition, TestRun, schedule};
 
 /// The same faults and start times, in the user's design and in the fixed design.
 #[derive(Clone, Debug, PartialEq)]
@@ -41,15 +41,15 @@ pub struct Contrast {
 impl Contrast {
     /// Runs a failure of the `current` design again, and then with the `fixed` one if that is another.
     pub(crate) fn new(failure: &Failure, current: &Assessment, fixed: &Assessment) -> Option<Contrast> {
-        let (condition, trial) = (failure.condition, &*failure.trial);
-        let before = run(&current.design, trial)?;
-        let repeated = fixed.runnable().filter(|_| !std::ptr::eq(current, fixed)).and_then(|it| it.repeat(trial));
+        let (condition, test_run) = (failure.condition, &*failure.test_run);
+        let before = run(&current.design, test_run)?;
+        let repeated = fixed.runnable().filter(|_| !std::ptr::eq(current, fixed)).and_then(|it| it.repeat(test_run));
         let after = repeated.and_then(|repeated| run(&fixed.design, &repeated));
         let [work_note, after_work_note] =
-            [current, fixed].map(|design| trial.rival().and(design.runnable()?.work_limit).map(shortened_work));
+            [current, fixed].map(|design| test_run.rival().and(design.runnable()?.work_limit).map(shortened_work));
         let notes = work_note.into_iter().chain(before.unchecked_tokens_note());
-        let story = paragraph([story(current, failure, trial, &before)].into_iter().chain(notes));
-        Some(Contrast { story, before, after, after_work_note, condition, scenario: trial.scenario.clone() })
+        let story = paragraph([story(current, failure, test_run, &before)].into_iter().chain(notes));
+        Some(Contrast { story, before, after, after_work_note, condition, scenario: test_run.scenario.clone() })
     }
 
     /// Returns the pictures of the runs before and after the change, on one time axis.
@@ -78,19 +78,19 @@ fn shortened_work(limit: Span) -> Text {
 }
 
 /// Says under which conditions what happened in a run, and then why, in the words of `locklab run`.
-fn story(current: &Assessment, failure: &Failure, trial: &Trial, run: &CheckedRun) -> Text {
+fn story(current: &Assessment, failure: &Failure, test_run: &TestRun, run: &CheckedRun) -> Text {
     let (design, why) = (&current.design, run.explanation.why.text());
-    let resources = Vec::from_iter(design.scenario.resources.iter().zip(&trial.scenario.resources));
+    let resources = Vec::from_iter(design.scenario.resources.iter().zip(&test_run.scenario.resources));
     let mut result = run.what_happened();
     // The run's own headline may lack the harm that the review has found, or name a limit that only the test has.
     let has_other_limit = resources.iter().any(|(stated, tested)| stated.bound != tested.bound);
-    if result.english().is_empty() || (has_other_limit && trial.outcome.violated.contains(&Property::RowLimit)) {
+    if result.english().is_empty() || (has_other_limit && test_run.outcome.violated.contains(&Property::RowLimit)) {
         result = tr!("two requests can {harm}", harm = harm_phrase(failure, design));
     }
-    let mut circumstances = differences_from_file(design, trial);
-    circumstances.extend(other_settings(design, trial));
-    if let (Condition::LateStart, [holder, rival, ..]) = (failure.condition, &trial.scenario.clients[..]) {
-        let [holder_lag, rival_lag, _] = schedule::lags(&trial.scenario);
+    let mut circumstances = differences_from_file(design, test_run);
+    circumstances.extend(other_settings(design, test_run));
+    if let (Condition::LateStart, [holder, rival, ..]) = (failure.condition, &test_run.scenario.clients[..]) {
+        let [holder_lag, rival_lag, _] = schedule::lags(&test_run.scenario);
         let delay = (rival.starts + holder_lag).since(holder.starts + rival_lag);
         circumstances.push(tr!("{name} starts {delay} late", name = &rival.name, delay));
     }
@@ -117,27 +117,27 @@ fn amount_left(stated: &ResourceSettings, tested: &ResourceSettings) -> Option<T
 }
 
 /// Returns a clause for each rival of a run that the reader will not find in the file.
-fn differences_from_file(design: &Design, trial: &Trial) -> Vec<Text> {
-    let rival = trial.rival().filter(|_| trial.scenario.clients.len() > 1).and_then(|rival| match rival {
+fn differences_from_file(design: &Design, test_run: &TestRun) -> Vec<Text> {
+    let rival = test_run.rival().filter(|_| test_run.scenario.clients.len() > 1).and_then(|rival| match rival {
         Rival::Different if design.is_job() => Some(tr!("a different operation uses the same data")),
-        Rival::Neighbor { .. } | Rival::Crossing { .. } => shared_cells(&design.scenario, trial),
+        Rival::Neighbor { .. } | Rival::Crossing { .. } => shared_cells(&design.scenario, test_run),
         Rival::Repeat if !design.is_job() => Some(tr!("the same request arrives twice")),
         Rival::Faster => Some(tr!("another request is much faster")),
         Rival::Peer(_) | Rival::Different | Rival::Repeat | Rival::Nobody => None,
     });
-    let crowd = match trial.origin {
+    let crowd = match test_run.origin {
         Origin::Crowd(Crowd::Rush(_) | Crowd::CrashInRush(_)) => {
-            Some(tr!("{count} requests come at once", count = trial.scenario.clients.len() as u64))
+            Some(tr!("{count} requests come at once", count = test_run.scenario.clients.len() as u64))
         }
         Origin::Crowd(Crowd::CrashOnSchedule(victim)) => {
-            Some(tr!("the schedule has {count} runs", count = trial.scenario.settings_of(victim).runs))
+            Some(tr!("the schedule has {count} runs", count = test_run.scenario.settings_of(victim).runs))
         }
         Origin::Crowd(Crowd::Sequence(_)) => Some(tr!("one client makes two requests in a row")),
         Origin::File | Origin::Workload { .. } => None,
     };
     let mut added: BTreeMap<&str, Vec<Text>> = BTreeMap::new();
-    for (id, client) in (0..).map(ClientId).zip(&trial.scenario.clients).filter(|_| trial.rival().is_some()) {
-        let model = design.scenario.settings_of(trial.client_in_file(id));
+    for (id, client) in (0..).map(ClientId).zip(&test_run.scenario.clients).filter(|_| test_run.rival().is_some()) {
+        let model = design.scenario.settings_of(test_run.client_in_file(id));
         if !design.scenario.clients.iter().any(|known| known.name == client.name && known.steps == model.steps) {
             added.entry(&model.name).or_default().push(Text::same(&*client.name));
         }
@@ -150,13 +150,13 @@ fn differences_from_file(design: &Design, trial: &Trial) -> Vec<Text> {
 }
 
 /// Returns a clause for each setting that the failure [needs](crate::fidelity), and that is not the file's.
-fn other_settings(design: &Design, trial: &Trial) -> Vec<Text> {
-    let (test, file) = (&trial.scenario, &design.scenario);
+fn other_settings(design: &Design, test_run: &TestRun) -> Vec<Text> {
+    let (test, file) = (&test_run.scenario, &design.scenario);
     let retry = (test.lock.retry != file.lock.retry).then_some(test.lock.retry);
     let timeout = test.lock.timeout.filter(|_| file.lock.timeout.is_none());
     let mut clauses = Vec::from_iter(retry.map(|delay| tr!("clients retry every {delay}", delay)));
     clauses.extend(timeout.map(|timeout| tr!("a request times out after {timeout}", timeout)));
-    if trial.rival().is_none() {
+    if test_run.rival().is_none() {
         return clauses;
     }
     let has_own_limits = |client: &ClientSettings| {
@@ -178,7 +178,7 @@ fn other_settings(design: &Design, trial: &Trial) -> Vec<Text> {
 }
 
 /// Repeats a run of a design, with its checks and its explanation.
-pub fn run(design: &Design, trial: &Trial) -> Option<CheckedRun> {
-    let result = LoadedScenario::from(trial.scenario.clone()).run(&design.lock, trial.choices.clone()).ok()?;
+pub fn run(design: &Design, test_run: &TestRun) -> Option<CheckedRun> {
+    let result = LoadedScenario::from(test_run.scenario.clone()).run(&design.lock, test_run.choices.clone()).ok()?;
     result.checked().cloned()
 }

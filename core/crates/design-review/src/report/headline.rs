@@ -98,7 +98,7 @@ fn broken(failure: &Failure, design: &Design) -> Text {
     let harm = harm_phrase(failure, design);
     let problem = match failure.condition {
         Condition::NoFault => tr!("it can {harm}, even without a fault", harm),
-        _ => tr!("{cause} can {harm}", cause = stated_faults(&failure.trial.scenario, design), harm),
+        _ => tr!("{cause} can {harm}", cause = stated_faults(&failure.test_run.scenario, design), harm),
     };
     tr!("Broken: {problem}", problem)
 }
@@ -117,7 +117,7 @@ fn at_risk(failure: &Failure, current: &Assessment, works: bool) -> Text {
         );
     }
     let is_lease_outlasted =
-        failure.condition == Condition::Mode(FailureMode::Pause) && failure.trial.outcome.overlapped;
+        failure.condition == Condition::Mode(FailureMode::Pause) && failure.test_run.outcome.overlapped;
     let cause = match is_lease_outlasted.then(|| tolerated_pause(current)).flatten() {
         Some(margin) => tr!("a pause of over {margin}", margin),
         None => fault_names(&[failure.condition], design),

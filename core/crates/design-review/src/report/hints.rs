@@ -14,7 +14,7 @@ use crate::{Review, Verdict};
 
 pub(super) fn hints(review: &Review, stated: &StatedKeys) -> Vec<Text> {
     let (current, fixed, mut hints) = (review.current(), review.advised(), Vec::new());
-    hints.extend(review.advice.iter().flat_map(|it| split(&current.design.scenario, &it.risk.worst().trial)));
+    hints.extend(review.advice.iter().flat_map(|it| split(&current.design.scenario, &it.risk.worst().test_run)));
     match (review.verdict(fixed), review.doubt(fixed)) {
         (Verdict::Safe, _) => hints.extend(provisos(fixed).into_iter().map(|proviso| proviso.hint)),
         (Verdict::NotJudged, Some(Doubt::OutdatedRead)) => {

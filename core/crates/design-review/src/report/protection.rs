@@ -42,9 +42,9 @@ fn at_once(assessment: &Assessment) -> Option<Text> {
 }
 
 fn with_two_holders(assessment: &Assessment) -> Option<Text> {
-    let trials = assessment.findings.iter().filter_map(|finding| finding.overlapping_run.as_ref());
+    let test_runs = assessment.findings.iter().filter_map(|finding| finding.overlapping_run.as_ref());
     let mut runs =
-        trials.filter(|_| assessment.design.takes_lock()).filter_map(|it| example::run(&assessment.design, it));
+        test_runs.filter(|_| assessment.design.takes_lock()).filter_map(|it| example::run(&assessment.design, it));
     let reason = runs.find_map(|run| {
         let mut effects = effects(&run.history);
         effects

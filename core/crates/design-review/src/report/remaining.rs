@@ -1,7 +1,7 @@
 //! What can still happen to the advised design, and the finer limits of its tests.
 
 use locklab_checker::Harm;
-use locklab_edits::fix::{Problem, Symptom, TrialRun, find_for_run};
+use locklab_edits::fix::{CheckedSimulation, Problem, Symptom, find_for_run};
 use locklab_edits::role::roles;
 use locklab_edits::wording::instructions;
 use locklab_edits::{Design, Edit, LockRepair, MisplacedStep};
@@ -41,7 +41,7 @@ fn lock_failures(assessment: &Assessment) -> Vec<Text> {
 
 /// A needless wait or skip in the user's own run is no harm, but may be what the user has come for.
 fn degradation(design: &Design) -> Option<Text> {
-    let run = TrialRun::new(design, &design.scenario).filter(|run| run.report.passes())?;
+    let run = CheckedSimulation::new(design, &design.scenario).filter(|run| run.report.passes())?;
     let problem @ Problem { symptom: Symptom::Degradation(degradation), .. } = Problem::of_run(&run)? else {
         return None;
     };
@@ -57,7 +57,7 @@ fn lock_defect(design: &Design) -> Option<Text> {
     let defects = Some(design.lock_defects()).filter(|defects| !defects.is_empty())?;
     let risk =
         tr!("The lock itself has a defect ({defects}).", defects = list(defects.iter().map(|it| it.kind.title())));
-    let harms = |it: &Design| TrialRun::new(it, &it.scenario).map(|run| run.report.harms(&run.history.header));
+    let harms = |it: &Design| CheckedSimulation::new(it, &it.scenario).map(|run| run.report.harms(&run.history.header));
     let is_harmless =
         |it: &Design| harms(it).zip(harms(design)).is_some_and(|(after, before)| after.is_subset(&before));
     let repaired = LockRepair::of(design).map(|it| design.with([&Edit::RepairLock(it.into())])).filter(is_harmless);

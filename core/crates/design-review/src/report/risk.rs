@@ -62,7 +62,7 @@ impl Risk {
         let harm = harm_phrase(worst, design);
         if worst.condition == Condition::NoFault {
             let clause = tr!("it can {harm}, even without a fault", harm);
-            let has_added_client = design.scenario.clients.len() == 1 && worst.trial.scenario.clients.len() > 1;
+            let has_added_client = design.scenario.clients.len() == 1 && worst.test_run.scenario.clients.len() > 1;
             return if has_added_client { tr!("{clause}, if there is a second client", clause) } else { clause };
         }
         let has_damaging_pause =
@@ -145,8 +145,8 @@ pub(crate) fn stated_faults(scenario: &Scenario, design: &Design) -> Text {
 }
 
 /// Returns the harm of a failure as the verb phrase after "can". In Chinese it is the clause after 导致.
-pub(crate) fn harm_phrase(Failure { harm, trial, .. }: &Failure, design: &Design) -> Text {
-    let violated = &trial.outcome.violated;
+pub(crate) fn harm_phrase(Failure { harm, test_run, .. }: &Failure, design: &Design) -> Text {
+    let violated = &test_run.outcome.violated;
     match *harm {
         Harm::Damage(Target::Call) if violated.contains(&Property::NoCallIfRefused) => {
             tr!("make the third-party call for a request that is refused")
@@ -159,7 +159,8 @@ pub(crate) fn harm_phrase(Failure { harm, trial, .. }: &Failure, design: &Design
         },
         Harm::Damage(Target::Resource(index)) | Harm::Repeat(Target::Resource(index)) => {
             // With further damage, the violations may be those of something else.
-            let is_only_damage = trial.outcome.harms.iter().all(|it| !it.is_damage() || it.damaged() == harm.damaged());
+            let is_only_damage =
+                test_run.outcome.harms.iter().all(|it| !it.is_damage() || it.damaged() == harm.damaged());
             damage(&design.scenario.resources[index], if is_only_damage { violated } else { &[] })
         }
         Harm::Stuck => tr!("leave the lock stuck for good"),

@@ -6,7 +6,7 @@ use locklab_history::CellId;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{KeyTemplate, Placeholder, Scenario};
 
-use crate::Trial;
+use crate::TestRun;
 use crate::test_case::{Rival, SharedCell};
 
 /// Asks for the key of a design with several resources. A key that the file omits is the usual reason for a wrong pass.
@@ -18,10 +18,10 @@ pub(super) fn key_hint(design: &Design) -> Option<Text> {
         .then(|| tr!("If your lock key is named after some of the data, say so, as in `key = \"{key}\"`.", key))
 }
 
-/// Says how the cells of a trial's rival differ from the file's, as a clause.
-pub(super) fn shared_cells(file: &Scenario, trial: &Trial) -> Option<Text> {
-    let (holder, rival) = (trial.scenario.clients.first()?, trial.scenario.clients.get(1)?);
-    let other_roles = match trial.rival()? {
+/// Says how the cells of a test run's rival differ from the file's, as a clause.
+pub(super) fn shared_cells(file: &Scenario, test_run: &TestRun) -> Option<Text> {
+    let (holder, rival) = (test_run.scenario.clients.first()?, test_run.scenario.clients.get(1)?);
+    let other_roles = match test_run.rival()? {
         Rival::Crossing { shared: [one, other], .. } if (one.cell, other.cell) == (other.known_as, one.known_as) => {
             return Some(tr!(
                 "two requests swap {one} and {other}",
@@ -32,9 +32,9 @@ pub(super) fn shared_cells(file: &Scenario, trial: &Trial) -> Option<Text> {
         rival => Vec::from_iter(partly_shared(rival)?.into_iter().filter(|it| it.cell != it.known_as)),
     };
     if other_roles.is_empty() {
-        let theirs = trial.scenario.cells_of(rival);
-        let common = trial.scenario.cells_of(holder).into_iter().filter(|cell| theirs.contains(cell));
-        let name = join_with_and(common.map(|cell| quoted(&trial.scenario, cell)).collect());
+        let theirs = test_run.scenario.cells_of(rival);
+        let common = test_run.scenario.cells_of(holder).into_iter().filter(|cell| theirs.contains(cell));
+        let name = join_with_and(common.map(|cell| quoted(&test_run.scenario, cell)).collect());
         return Some(tr!("two requests have only {name} in common", name));
     }
     let clauses = other_roles.into_iter().map(|SharedCell { cell, known_as }| {
@@ -58,10 +58,10 @@ fn partly_shared(rival: Rival) -> Option<Vec<SharedCell>> {
     }
 }
 
-/// Names a resource of which a trial's requests had different cells, and that the shared one could belong to.
-pub(super) fn split(file: &Scenario, trial: &Trial) -> Option<Text> {
-    let shared = file.with_parents(partly_shared(trial.rival()?)?[0].cell);
-    let test = &trial.scenario;
+/// Names a resource of which a test run's requests had different cells, and that the shared one could belong to.
+pub(super) fn split(file: &Scenario, test_run: &TestRun) -> Option<Text> {
+    let shared = file.with_parents(partly_shared(test_run.rival()?)?[0].cell);
+    let test = &test_run.scenario;
     let (holder, theirs) = (&test.clients[0], test.cells_of(test.clients.get(1)?));
     // It is most often what the key is named after.
     let in_keys = test.keys_of(holder).flat_map(|key| test.cells_named_in(key));

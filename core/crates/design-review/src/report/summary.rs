@@ -3,7 +3,7 @@
 use locklab_api::replay::Checksum;
 use locklab_api::{Error, LoadedScenario, PreparedRun, StopReason};
 use locklab_checker::{Harm, OutdatedRead};
-use locklab_edits::fix::TrialRun;
+use locklab_edits::fix::CheckedSimulation;
 use locklab_edits::wording::design_name;
 use locklab_edits::{Design, Edit};
 use locklab_history::Margins;
@@ -22,7 +22,7 @@ use super::{
 use crate::assessments::DesignId;
 use crate::review::Depth;
 use crate::schedule::allowed_lateness;
-use crate::{Assessment, Condition, Effort, Review, Stage, Trial, Verdict};
+use crate::{Assessment, Condition, Effort, Review, Stage, TestRun, Verdict};
 
 /// The result of a design review. See `docs/design-review.md` for its JSON form.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -157,7 +157,7 @@ impl DesignReport {
             scenario.faults.iter().map(|fault| locklab_api::fault_clause(&fault.kind, &header)).collect();
         let fixed = review.advised();
         let design = |id: DesignId| DesignResults::new(id, review);
-        let own_run = TrialRun::new(&current.design, scenario);
+        let own_run = CheckedSimulation::new(&current.design, scenario);
         let ineffective_faults = own_run.into_iter().flat_map(|run| run.report.ineffective_faults);
         let coverage =
             [coverage::coverage(review, fixed), coverage::unsearched_faults(fixed), unjudged::describe(fixed)];
@@ -263,9 +263,9 @@ impl DesignCell {
 }
 
 /// Repeats a run of a design, and returns its replay code.
-pub fn replay_code(design: &Design, trial: &Trial) -> Option<String> {
-    let loaded = LoadedScenario::from(trial.scenario.clone());
-    let prepared = PreparedRun::new(&loaded, &design.lock, trial.choices.clone()).ok()?;
+pub fn replay_code(design: &Design, test_run: &TestRun) -> Option<String> {
+    let loaded = LoadedScenario::from(test_run.scenario.clone());
+    let prepared = PreparedRun::new(&loaded, &design.lock, test_run.choices.clone()).ok()?;
     let history = prepared.simulate(MAX_LONG_RUN_STEPS).ok()?;
     Some(prepared.replay_code(Checksum::of_steps(&history)).to_string())
 }

@@ -31,13 +31,13 @@ pub(super) fn describe(assessment: &Assessment) -> Option<Text> {
 
 /// Returns a finding's outdated read with the cells that the reader's steps name in the file.
 pub(super) fn in_names_of_file(finding: &ConditionResult, assessment: &Assessment) -> Option<OutdatedRead> {
-    let (mut read, trial) = (finding.outdated_read()?.clone(), finding.unjudged_run.as_ref()?);
+    let (mut read, test_run) = (finding.outdated_read()?.clone(), finding.unjudged_run.as_ref()?);
     let target = match &mut read.action {
         Action::Call => None,
         Action::Fill(target) | Action::Keep(target) | Action::Update(target) => Some(target),
     };
     for cell in [&mut read.cell].into_iter().chain(target) {
-        if let Some(name) = trial.cell_in_file(&assessment.design.scenario, &read.reader, cell) {
+        if let Some(name) = test_run.cell_in_file(&assessment.design.scenario, &read.reader, cell) {
             *cell = name;
         }
     }

@@ -1,13 +1,13 @@
 //! Looks up the remedies that are worth a review: those with which the run that the report shows loses its problem.
 
 use locklab_edits::Design;
-use locklab_edits::fix::{Fix, Problem, TrialRun};
+use locklab_edits::fix::{CheckedSimulation, Fix, Problem};
 use locklab_scenario::EditKind;
 use locklab_sweep::Purpose;
 
 use super::Review;
-use crate::trial::Origin;
-use crate::{Assessment, TestBed, Trial};
+use crate::test_run::Origin;
+use crate::{Assessment, TestBed, TestRun};
 
 /// A remedy that is to be tested.
 #[derive(Clone, Debug)]
@@ -39,12 +39,12 @@ pub(crate) struct Lookup {
 impl Review {
     pub(crate) fn look_up(&self) -> Lookup {
         let (advice, design) = (self.advice.as_ref().expect("a lookup is for the advice"), &self.current().design);
-        let trial = &advice.risk.worst().trial;
-        let run = trial.replay(design).expect("the advice began with this run");
-        let problem = advice.problem.behind_defect(design, &run, |repaired| repeat(trial, repaired));
+        let test_run = &advice.risk.worst().test_run;
+        let run = test_run.replay(design).expect("the advice began with this run");
+        let problem = advice.problem.behind_defect(design, &run, |repaired| repeat(test_run, repaired));
         let fixes = problem.fixes(design, &run.history).filter(|fix| advice.is_needed() || !fix.is_reinforcement());
         let (tried, ruled_out): (Vec<Fix>, Vec<Fix>) = fixes.partition(|fix| fix.ruled_out().is_empty());
-        let attempts = promising(tried.clone(), design, trial, problem).map(|(fix, run)| Attempt {
+        let attempts = promising(tried.clone(), design, test_run, problem).map(|(fix, run)| Attempt {
             fix,
             repeats_harm: has_harm(run.as_ref(), problem),
             joining: Joining::Due,
@@ -57,38 +57,38 @@ impl Review {
     pub(crate) fn join(&self, broken: &Assessment) -> Option<Attempt> {
         let advice = self.advice.as_ref()?;
         let (first, failure) = (&advice.open.as_ref()?.front()?.fix, self.main_risk(broken)?.0.remove(0));
-        let run = failure.trial.replay(&broken.design)?;
+        let run = failure.test_run.replay(&broken.design)?;
         let problem = Problem::of_harm(&run, failure.harm);
-        let problem = problem.behind_defect(&broken.design.adopted(), &run, |it| repeat(&failure.trial, it));
+        let problem = problem.behind_defect(&broken.design.adopted(), &run, |it| repeat(&failure.test_run, it));
         let (fix, _) =
-            promising(first.joined_with(problem, &run.history), &broken.design, &failure.trial, problem).next()?;
-        let repeats_harm = has_harm(repeat(&advice.risk.worst().trial, &fix.design).as_ref(), advice.problem);
+            promising(first.joined_with(problem, &run.history), &broken.design, &failure.test_run, problem).next()?;
+        let repeats_harm = has_harm(repeat(&advice.risk.worst().test_run, &fix.design).as_ref(), advice.problem);
         Some(Attempt { fix, repeats_harm, joining: Joining::Result })
     }
 }
 
-/// Iterates over the `fixes` of a `design` with which its `trial` no longer has the `problem`, each with that run.
+/// Iterates over the `fixes` of a `design` with which its `test_run` no longer has the `problem`, each with that run.
 fn promising(
     fixes: Vec<Fix>,
     design: &Design,
-    trial: &Trial,
+    test_run: &TestRun,
     problem: Problem,
-) -> impl Iterator<Item = (Fix, Option<TrialRun>)> {
-    let before = TrialRun::new(design, &design.scenario);
+) -> impl Iterator<Item = (Fix, Option<CheckedSimulation>)> {
+    let before = CheckedSimulation::new(design, &design.scenario);
     fixes.into_iter().filter_map(move |mut fix| {
         fix.own_run(before.as_ref()?)?;
-        let run = repeat(trial, &fix.design);
-        let has_problem = run.iter().flat_map(TrialRun::blames).any(|blame| problem.is(blame));
+        let run = repeat(test_run, &fix.design);
+        let has_problem = run.iter().flat_map(CheckedSimulation::blames).any(|blame| problem.is(blame));
         (!has_problem).then_some((fix, run))
     })
 }
 
 /// Returns `None` if the design cannot have such a run.
-fn repeat(trial: &Trial, design: &Design) -> Option<TrialRun> {
-    let is_used = |wanted| matches!(trial.origin, Origin::Workload { id, .. } if id == wanted);
-    Some(TestBed::with_only(design.clone(), Purpose::Review, &is_used).ok()?.repeat_with_run(trial)?.1)
+fn repeat(test_run: &TestRun, design: &Design) -> Option<CheckedSimulation> {
+    let is_used = |wanted| matches!(test_run.origin, Origin::Workload { id, .. } if id == wanted);
+    Some(TestBed::with_only(design.clone(), Purpose::Review, &is_used).ok()?.repeat_with_run(test_run)?.1)
 }
 
-fn has_harm(run: Option<&TrialRun>, problem: Problem) -> bool {
-    run.into_iter().flat_map(TrialRun::blames).any(|blame| problem.has_harm(blame.harm))
+fn has_harm(run: Option<&CheckedSimulation>, problem: Problem) -> bool {
+    run.into_iter().flat_map(CheckedSimulation::blames).any(|blame| problem.has_harm(blame.harm))
 }

@@ -18,7 +18,7 @@ impl Review {
                 let finding = self.finding_mut(id, new.condition);
                 let old = std::mem::replace(finding, *new);
                 let kept = old.harms.values().chain(old.provisos.values()).chain(&old.unjudged_run);
-                kept.for_each(|trial| finding.add_harmful(trial));
+                kept.for_each(|test_run| finding.add_harmful(test_run));
             }
             Outcome::WithstandsFailureOfLock(answer) => assessment.withstands_failure_of_lock = Some(answer),
             Outcome::Lookup(lookup) => self.record_lookup(lookup),
@@ -33,8 +33,8 @@ impl Review {
         assessment.unfinished.retain(|(earlier, _)| *earlier != attack);
         match checked {
             Checked::Confirmed => {}
-            Checked::Refuted(trial) if self.conditions.contains(&attack.condition_of(&trial)) => {
-                return self.finding_mut(id, attack.condition_of(&trial)).add_harmful(&trial);
+            Checked::Refuted(test_run) if self.conditions.contains(&attack.condition_of(&test_run)) => {
+                return self.finding_mut(id, attack.condition_of(&test_run)).add_harmful(&test_run);
             }
             // A counterexample with a fault that the user has left out ends the search too.
             Checked::Undecided | Checked::Refuted(_) => assessment.unfinished.push((attack, None)),

@@ -21,7 +21,7 @@ use crate::adjustment::Adjustment;
 use crate::assessments::DesignId;
 use crate::failure::{Failure, Risk};
 use crate::order::{Change, Order, Row, Side, Standing, Tested, margin};
-use crate::{Condition, Trial};
+use crate::{Condition, TestRun};
 
 /// The most remedies that are listed.
 const MAX_REMEDIES: usize = 4;
@@ -95,8 +95,8 @@ impl Review {
         let current = self.current();
         let Some((mut risk, test_bed)) = self.main_risk(current).zip(current.runnable()) else { return };
         let worst = &mut risk.0[0];
-        worst.trial = test_bed.example_of(worst).into();
-        let Some(run) = worst.trial.replay(&current.design) else { return };
+        worst.test_run = test_bed.example_of(worst).into();
+        let Some(run) = worst.test_run.replay(&current.design) else { return };
         let (problem, (excluded, tried, listed, open)) = (Problem::of_harm(&run, worst.harm), Default::default());
         self.advice = Some(Advice { risk, problem, excluded, tried, listed, open });
     }
@@ -186,13 +186,13 @@ impl Review {
     }
 
     /// The faults of a review are sized for the lease, so their length tells where no margin does.
-    fn needs_longer_fault(&self, Failure { condition, trial, .. }: &Failure, id: DesignId) -> bool {
+    fn needs_longer_fault(&self, Failure { condition, test_run, .. }: &Failure, id: DesignId) -> bool {
         let margins = [DesignId::Current, id].map(|id| margin(&self.assessments[id], *condition));
         let found = self.current().finding(*condition).and_then(|it| it.harms.get(&self.shown_failure().harm));
         match margins {
             _ if condition.is_expected() => false,
             [Some(before), Some(after)] => after > before,
-            _ => found.is_some_and(|before| longest_fault(trial) > longest_fault(before)),
+            _ => found.is_some_and(|before| longest_fault(test_run) > longest_fault(before)),
         }
     }
 
@@ -227,8 +227,8 @@ impl Review {
     }
 }
 
-fn longest_fault(trial: &Trial) -> Option<Span> {
-    let lengths = trial.scenario.faults.iter().map(|fault| match &fault.kind {
+fn longest_fault(test_run: &TestRun) -> Option<Span> {
+    let lengths = test_run.scenario.faults.iter().map(|fault| match &fault.kind {
         FaultKind::ClockJump { by, .. } => Some(Span(by.unsigned_abs())),
         FaultKind::Slow { by, .. } => Some(*by),
         // How soon a client restarts is not what makes its crash harmful.

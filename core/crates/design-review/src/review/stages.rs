@@ -90,7 +90,7 @@ impl Review {
         let loses_lease = current.takes_lock()
             && current.topology().is_redis()
             && !self.current().is_flawed()
-            && failures.any(|failure| failure.trial.outcome.overlapped);
+            && failures.any(|failure| failure.test_run.outcome.overlapped);
         let others = SHOWN_LOCKS.iter().filter(|_| loses_lease).map(|name| current.with([&Edit::switch_to(name)]));
         others.collect()
     }

@@ -6,13 +6,13 @@ use locklab_history::wire::ClientId;
 use locklab_history::{EventKind, History, Phase};
 use locklab_scenario::{FaultTime, Milestone, Trigger};
 
-use super::TrialRun;
+use super::CheckedSimulation;
 use crate::Design;
 
 /// Moves the faults of `design` that no longer strike as they did `before` its edits, and returns its run.
-pub(super) fn follow_removed_commands(design: &mut Design, before: &TrialRun) -> Option<TrialRun> {
+pub(super) fn follow_removed_commands(design: &mut Design, before: &CheckedSimulation) -> Option<CheckedSimulation> {
     loop {
-        let run = TrialRun::new(design, &design.scenario)?;
+        let run = CheckedSimulation::new(design, &design.scenario)?;
         let missed = &run.ineffective_faults() - &before.ineffective_faults();
         let nearer = |index: usize| Some((index, nearest(&design.scenario.faults[index].at, &before.history)?));
         let Some((index, at)) = missed.into_iter().find_map(nearer) else { return Some(run) };

@@ -8,13 +8,13 @@
 //! are a version check, fencing, an owner check and a longer lease.
 
 mod change;
+mod checked_simulation;
 mod degradation;
 mod fault_moves;
 mod problem;
+mod retest;
 mod row;
 mod table;
-mod trial;
-mod trial_run;
 mod variations;
 
 use std::sync::Arc;
@@ -24,12 +24,12 @@ use locklab_history::History;
 use locklab_scenario::EditKind;
 
 pub use self::change::{Caveat, Change};
+pub use self::checked_simulation::CheckedSimulation;
 pub use self::degradation::Degradation;
 pub use self::problem::{Problem, Symptom};
+pub use self::retest::{Advice, TestedFix, find_for_run};
 pub use self::row::{Data, Remedy, Row};
 pub use self::table::TABLE;
-pub use self::trial::{Advice, TestedFix, find_for_run};
-pub use self::trial_run::TrialRun;
 use crate::{Design, Edit};
 
 /// A remedy, applied to a design.

@@ -4,7 +4,7 @@ use locklab_checker::{Harm, Target};
 use locklab_explain::{Blame, Cause};
 use locklab_history::ResourceKind;
 
-use super::{Change, Degradation, Remedy, Row, TABLE, TrialRun};
+use super::{Change, CheckedSimulation, Degradation, Remedy, Row, TABLE};
 use crate::{Design, Edit, LockRepair};
 
 /// What is wrong in a run.
@@ -30,7 +30,7 @@ impl Problem {
     ///
     /// If only the lock failed, the run does not show what a change does for the data. Nor does any change start a run
     /// while all of its clients are down.
-    pub fn of_run(run: &TrialRun) -> Option<Problem> {
+    pub fn of_run(run: &CheckedSimulation) -> Option<Problem> {
         let is_unstarted = |harm| harm == Harm::MissedRun && run.report.misses_only_starts();
         let worst = run.blames().into_iter().find(|it| !it.harm.is_of_lock_alone() && !is_unstarted(it.harm));
         worst.map(|Blame { harm, cause, .. }| Problem { cause, symptom: Symptom::Harm(harm) }).or_else(|| {
@@ -40,7 +40,7 @@ impl Problem {
     }
 
     /// Returns the problem behind one harm of a run.
-    pub fn of_harm(run: &TrialRun, harm: Harm) -> Problem {
+    pub fn of_harm(run: &CheckedSimulation, harm: Harm) -> Problem {
         let blame = run.blames().into_iter().find(|blame| blame.harm == harm);
         Problem { cause: blame.map_or(Cause::Unknown, |blame| blame.cause), symptom: Symptom::Harm(harm) }
     }
@@ -50,12 +50,12 @@ impl Problem {
     pub fn behind_defect(
         self,
         design: &Design,
-        run: &TrialRun,
-        repeat: impl FnOnce(&Design) -> Option<TrialRun>,
+        run: &CheckedSimulation,
+        repeat: impl FnOnce(&Design) -> Option<CheckedSimulation>,
     ) -> Problem {
         let (Cause::LockDefect, Symptom::Harm(harm)) = (self.cause, self.symptom) else { return self };
         let repaired = LockRepair::of(design).and_then(|it| repeat(&design.with([&Edit::RepairLock(it.into())])));
-        let headline = |run: &TrialRun| run.report.headline(&run.history).text();
+        let headline = |run: &CheckedSimulation| run.report.headline(&run.history).text();
         repaired.filter(|it| headline(it) == headline(run)).map_or(self, |it| Problem::of_harm(&it, harm))
     }
 

@@ -7,7 +7,7 @@ use locklab_history::MessageFault;
 use locklab_history::time::{Span, Time};
 use locklab_scenario::{Fault, FaultKind, FaultTime, MessageDirection, Milestone, Scenario, Trigger, YEAR};
 
-use super::TrialRun;
+use super::CheckedSimulation;
 use crate::{Design, effect_steps};
 
 /// A longer fault lasts this many times as long as the file's, plus two leases.
@@ -57,7 +57,7 @@ impl Variation {
     }
 
     /// Varies the run of `design`. Returns `None` if that would be no further test.
-    pub fn run(self, design: &Design) -> Option<TrialRun> {
+    pub fn run(self, design: &Design) -> Option<CheckedSimulation> {
         let (scenario, work) = (&design.scenario, design.longest_work());
         let varied = match self {
             Variation::WithoutFaults => Scenario { faults: Vec::new(), ..scenario.clone() },
@@ -75,7 +75,7 @@ impl Variation {
                 with_rivals(&with_longer_faults(scenario, design.ttl())?, |lag| lag + work)
             }
         };
-        (varied != *scenario).then(|| TrialRun::new(design, &varied))?
+        (varied != *scenario).then(|| CheckedSimulation::new(design, &varied))?
     }
 }
 

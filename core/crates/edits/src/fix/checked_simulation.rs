@@ -18,24 +18,24 @@ const MAX_STEPS: u64 = 50_000;
 
 /// A checked simulation.
 #[derive(Debug)]
-pub struct TrialRun {
+pub struct CheckedSimulation {
     /// The events.
     pub history: History,
     /// The verdicts.
     pub report: Report,
 }
 
-impl TrialRun {
+impl CheckedSimulation {
     /// Returns `None` if the design cannot run the scenario.
-    pub fn new(design: &Design, scenario: &Scenario) -> Option<TrialRun> {
-        TrialRun::within(design, scenario, MAX_STEPS).ok()
+    pub fn new(design: &Design, scenario: &Scenario) -> Option<CheckedSimulation> {
+        CheckedSimulation::within(design, scenario, MAX_STEPS).ok()
     }
 
-    /// Like [`TrialRun::new`], with another limit on the steps.
+    /// Like [`CheckedSimulation::new`], with another limit on the steps.
     ///
     /// # Errors
     /// Returns the reason if the design cannot run the scenario.
-    pub fn within(design: &Design, scenario: &Scenario, max_steps: u64) -> Result<TrialRun, Text> {
+    pub fn within(design: &Design, scenario: &Scenario, max_steps: u64) -> Result<CheckedSimulation, Text> {
         let plan = Arc::new(Plan::new(scenario, &design.lock).map_err(|error| error.reason)?);
         let choices = scenario.seed.map_or_else(Choices::defaults, Choices::seeded);
         let mut run =
@@ -45,7 +45,10 @@ impl TrialRun {
         let lost = BTreeMap::from_iter(lost.into_iter().map(|lost| (lost.fault, lost.reason)));
         run.history.header.adapted_faults =
             (!lost.is_empty()).then(|| Box::new(AdaptedFaults { numbers: Vec::new(), lost }));
-        Ok(TrialRun { report: locklab_simulator::check_run(&mut run.history, &plan, choices), history: run.history })
+        Ok(CheckedSimulation {
+            report: locklab_simulator::check_run(&mut run.history, &plan, choices),
+            history: run.history,
+        })
     }
 
     /// Returns each harm with its cause, worst first.

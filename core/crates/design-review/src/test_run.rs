@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use locklab_api::replay::ChoiceSpec;
 use locklab_checker::{Harm, Property, Verdict};
-use locklab_edits::fix::TrialRun;
+use locklab_edits::fix::CheckedSimulation;
 use locklab_edits::{Design, follow_steps, work_time};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
@@ -25,7 +25,7 @@ const MAX_STEPS: u64 = 20_000;
 
 /// A run and its result.
 #[derive(Clone, Debug)]
-pub struct Trial {
+pub struct TestRun {
     /// The scenario, with its faults and start times.
     pub scenario: Scenario,
     /// The order of simultaneous events, and any other choices.
@@ -35,7 +35,7 @@ pub struct Trial {
     pub(super) origin: Origin,
 }
 
-/// Where the clients of a trial come from.
+/// Where the clients of a test run come from.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Origin {
     /// The user's scenario, with or without its faults.
@@ -68,17 +68,17 @@ impl Origin {
     }
 }
 
-impl Trial {
+impl TestRun {
     /// Runs it again, with the design that it was made for.
-    pub(super) fn replay(&self, design: &Design) -> Option<TrialRun> {
+    pub(super) fn replay(&self, design: &Design) -> Option<CheckedSimulation> {
         let reorders_events = matches!(self.choices, ChoiceSpec::Recorded(_));
         let plan = Arc::new(Plan { reorders_events, ..Plan::new(&self.scenario, &design.lock).ok()? });
         let Run { mut history, .. } = simulate(plan.clone(), self.choices.choices(), MAX_LONG_RUN_STEPS).ok()?;
-        Some(TrialRun { report: check_run(&mut history, &plan, self.choices.choices()), history })
+        Some(CheckedSimulation { report: check_run(&mut history, &plan, self.choices.choices()), history })
     }
 
     /// Returns whether all of its faults have struck, and it ends as the `other` run does.
-    pub(super) fn is_like(&self, other: &Trial) -> bool {
+    pub(super) fn is_like(&self, other: &TestRun) -> bool {
         let (own, other) = (&self.outcome, &other.outcome);
         own.harms == other.harms && own.overlapped == other.overlapped && own.ineffective_faults.is_empty()
     }
@@ -96,7 +96,7 @@ impl Trial {
         }
     }
 
-    /// Returns the client of the file that one of the trial's clients stands for.
+    /// Returns the client of the file that one of the test run's clients stands for.
     pub(super) fn client_in_file(&self, client: ClientId) -> ClientId {
         match self.origin {
             Origin::File | Origin::Crowd(_) => client,
@@ -105,7 +105,7 @@ impl Trial {
         }
     }
 
-    /// Returns the name in `file` of a cell that one of the trial's clients uses. A rival has other cells in its place.
+    /// Returns the name in `file` of a cell that one of the test run's clients uses. A rival has other cells in its place.
     pub(super) fn cell_in_file(&self, file: &Scenario, client: &str, cell: &str) -> Option<String> {
         self.rival()?;
         let index = self.scenario.clients.iter().position(|it| *it.name == *client)?;
@@ -119,42 +119,43 @@ impl Trial {
 
 impl TestBed {
     /// Runs the user's scenario as `locklab run` would, but without cutting off a job.
-    pub(super) fn run_file(&self, mut scenario: Scenario) -> Result<(Trial, TrialRun), Text> {
-        let mut run = TrialRun::within(&self.design, &scenario, MAX_LONG_RUN_STEPS)?;
+    pub(super) fn run_file(&self, mut scenario: Scenario) -> Result<(TestRun, CheckedSimulation), Text> {
+        let mut run = CheckedSimulation::within(&self.design, &scenario, MAX_LONG_RUN_STEPS)?;
         let job = run.report.verdict(Property::NoMissedRun);
         if let Some(limit) = scenario.time_limit.filter(|_| *job == Verdict::Unknown || job.is_violated()) {
             let_runs_finish(&mut scenario, limit, run.history.header.liveness_timeout);
-            run = TrialRun::within(&self.design, &scenario, MAX_LONG_RUN_STEPS)?;
+            run = CheckedSimulation::within(&self.design, &scenario, MAX_LONG_RUN_STEPS)?;
         }
         let choices = scenario.seed.map_or(ChoiceSpec::Defaults, ChoiceSpec::Seed);
         let outcome = RunOutcome::as_written(&run.history, &run.report);
-        Ok((Trial { scenario, choices, outcome, origin: Origin::File }, run))
+        Ok((TestRun { scenario, choices, outcome, origin: Origin::File }, run))
     }
 
     /// Runs and judges the scenario of a crowd.
-    pub(super) fn run_crowd(&self, crowd: Crowd, scenario: Scenario) -> Result<(Trial, TrialRun), Text> {
-        let run = TrialRun::within(&self.design, &scenario, MAX_LONG_RUN_STEPS)?;
+    pub(super) fn run_crowd(&self, crowd: Crowd, scenario: Scenario) -> Result<(TestRun, CheckedSimulation), Text> {
+        let run = CheckedSimulation::within(&self.design, &scenario, MAX_LONG_RUN_STEPS)?;
         let outcome = RunOutcome::as_written(&run.history, &run.report);
         let choices = scenario.seed.map_or(ChoiceSpec::Defaults, ChoiceSpec::Seed);
-        Ok((Trial { scenario, choices, outcome, origin: Origin::Crowd(crowd) }, run))
+        Ok((TestRun { scenario, choices, outcome, origin: Origin::Crowd(crowd) }, run))
     }
 
-    /// Repeats another design's trial, with the same rival, start times and faults. Returns `None` if this design has
+    /// Repeats another design's test run, with the same rival, start times and faults. Returns `None` if this design has
     /// no such rival or server, or if the run does not end.
-    pub(super) fn repeat(&self, trial: &Trial) -> Option<Trial> {
-        Some(self.repeat_with_run(trial)?.0)
+    pub(super) fn repeat(&self, test_run: &TestRun) -> Option<TestRun> {
+        Some(self.repeat_with_run(test_run)?.0)
     }
 
     /// Like [`TestBed::repeat`], with the events of the run.
-    pub(super) fn repeat_with_run(&self, trial: &Trial) -> Option<(Trial, TrialRun)> {
+    pub(super) fn repeat_with_run(&self, test_run: &TestRun) -> Option<(TestRun, CheckedSimulation)> {
         let design = &self.design;
-        match trial.origin {
+        match test_run.origin {
             Origin::File => {
-                let faults = if trial.scenario.faults.is_empty() { Vec::new() } else { design.scenario.faults.clone() };
+                let faults =
+                    if test_run.scenario.faults.is_empty() { Vec::new() } else { design.scenario.faults.clone() };
                 self.run_file(Scenario { faults, ..design.scenario.clone() }).ok()
             }
             Origin::Crowd(crowd) => self.run_crowd(crowd, crowd.scenario(design)).ok(),
-            Origin::Workload { staging, .. } => self.repeat_in(self.workload_of(trial.origin)?, staging, trial),
+            Origin::Workload { staging, .. } => self.repeat_in(self.workload_of(test_run.origin)?, staging, test_run),
         }
     }
 
@@ -163,39 +164,44 @@ impl TestBed {
         self.workloads.iter().find(|workload| workload.id == id)
     }
 
-    /// Returns a trial without the faults, the runs and the rivals that its `harm` does not need.
-    pub(super) fn minimized(&self, mut trial: Trial, harm: Harm) -> Trial {
-        let attempt = |trial: &Trial, remove: &dyn Fn(&mut Scenario)| {
-            let mut scenario = trial.scenario.clone();
+    /// Returns a test run without the faults, the runs and the rivals that its `harm` does not need.
+    pub(super) fn minimized(&self, mut test_run: TestRun, harm: Harm) -> TestRun {
+        let attempt = |test_run: &TestRun, remove: &dyn Fn(&mut Scenario)| {
+            let mut scenario = test_run.scenario.clone();
             remove(&mut scenario);
-            let smaller = match trial.origin {
-                _ if scenario == trial.scenario || scenario.validate().is_err() => None,
+            let smaller = match test_run.origin {
+                _ if scenario == test_run.scenario || scenario.validate().is_err() => None,
                 Origin::File => self.run_file(scenario).ok().map(|(smaller, _)| smaller),
                 Origin::Crowd(_) => None,
-                Origin::Workload { .. } => self.repeat(&Trial { scenario, ..trial.clone() }),
+                Origin::Workload { .. } => self.repeat(&TestRun { scenario, ..test_run.clone() }),
             };
             smaller.filter(|smaller| smaller.outcome.harms.contains(&harm))
         };
-        for fault in (0..trial.scenario.faults.len()).rev() {
-            if trial.scenario.faults.len() > 1 {
-                trial = attempt(&trial, &|scenario| drop(scenario.faults.remove(fault))).unwrap_or(trial);
+        for fault in (0..test_run.scenario.faults.len()).rev() {
+            if test_run.scenario.faults.len() > 1 {
+                test_run = attempt(&test_run, &|scenario| drop(scenario.faults.remove(fault))).unwrap_or(test_run);
             }
         }
         let one_run = |scenario: &mut Scenario| {
             scenario.clients.iter_mut().for_each(|client| client.runs = 1);
             scenario.resources.iter_mut().for_each(ResourceSettings::keep_one_run);
         };
-        trial = attempt(&trial, &one_run).unwrap_or(trial);
+        test_run = attempt(&test_run, &one_run).unwrap_or(test_run);
         for clients in [2, 1] {
-            if trial.rival().is_some() {
-                trial = attempt(&trial, &|scenario| scenario.clients.truncate(clients)).unwrap_or(trial);
+            if test_run.rival().is_some() {
+                test_run = attempt(&test_run, &|scenario| scenario.clients.truncate(clients)).unwrap_or(test_run);
             }
         }
-        trial
+        test_run
     }
 
-    fn repeat_in(&self, workload: &Workload, staging: Staging, trial: &Trial) -> Option<(Trial, TrialRun)> {
-        let (old, lock) = (&trial.scenario, &self.design.lock);
+    fn repeat_in(
+        &self,
+        workload: &Workload,
+        staging: Staging,
+        test_run: &TestRun,
+    ) -> Option<(TestRun, CheckedSimulation)> {
+        let (old, lock) = (&test_run.scenario, &self.design.lock);
         let mut scenario = workload.without_persistence(workload.staged(lock, staging));
         let requests = workload.hosts.others_in(old);
         scenario.clients.truncate(requests);
@@ -209,7 +215,7 @@ impl TestBed {
         follow_steps(old, &mut scenario);
         scenario.liveness_timeout = scenario.liveness_timeout.max(old.liveness_timeout);
         let scenario = Some(scenario).filter(|it| workload.next_run.is_none_or(|next_run| stagger(it) < next_run))?;
-        workload.run_to_end(&self.design, scenario, trial.choices.clone(), trial.origin)
+        workload.run_to_end(&self.design, scenario, test_run.choices.clone(), test_run.origin)
     }
 
     /// Returns whether the faults of `old` mean the same in `new`, which may have other servers.
@@ -232,7 +238,7 @@ impl Workload {
         mut scenario: Scenario,
         choices: ChoiceSpec,
         origin: Origin,
-    ) -> Option<(Trial, TrialRun)> {
+    ) -> Option<(TestRun, CheckedSimulation)> {
         self.skip_old_ticks(&mut scenario.faults);
         let settling = self.time_limit().max(scenario.liveness_timeout.unwrap_or_default());
         scenario.time_limit = Some(last_disturbance(&scenario) + settling);
@@ -252,7 +258,7 @@ impl Workload {
             return Some(run);
         }
         (end != EndReason::EventLimit)
-            .then_some((Trial { scenario, choices, outcome, origin }, TrialRun { history, report }))
+            .then_some((TestRun { scenario, choices, outcome, origin }, CheckedSimulation { history, report }))
     }
 }
 

@@ -9,7 +9,7 @@ use locklab_scenario::{EditKind, FaultKind, Scenario};
 
 use super::fault_moves::follow_removed_commands;
 use super::variations::Variation;
-use super::{Degradation, Fix, Problem, Symptom, TrialRun};
+use super::{CheckedSimulation, Degradation, Fix, Problem, Symptom};
 use crate::Design;
 
 /// The result of [`find_for_run`].
@@ -27,29 +27,29 @@ pub struct TestedFix {
     /// The fix.
     pub fix: Fix,
     /// The run with it.
-    pub run: TrialRun,
+    pub run: CheckedSimulation,
     /// Whether the problem is also gone with longer faults and other timing.
     pub holds: bool,
 }
 
-/// A design's own run, and what is wrong in it.
+/// A design's own run, to be repeated with each remedy, and what is wrong in it.
 #[derive(Clone, Copy)]
-struct Trial<'a> {
+struct Retest<'a> {
     design: &'a Design,
-    run: &'a TrialRun,
+    run: &'a CheckedSimulation,
     problem: Problem,
 }
 
 /// Returns the first remedy with which a design's own `run` and its variations pass. If there is none, it is the first
 /// of those that come closest.
-pub fn find_for_run(design: &Design, run: &TrialRun, problem: Problem) -> Advice {
-    let problem = problem.behind_defect(design, run, |repaired| TrialRun::new(repaired, &repaired.scenario));
-    let trial = Trial { design, run, problem };
+pub fn find_for_run(design: &Design, run: &CheckedSimulation, problem: Problem) -> Advice {
+    let problem = problem.behind_defect(design, run, |repaired| CheckedSimulation::new(repaired, &repaired.scenario));
+    let retest = Retest { design, run, problem };
     let rank = |tested: &TestedFix| (tested.holds, !tested.run.report.run_verdict.is_failure());
     let mut advice = Advice { tested: None, excluded: Vec::new() };
     for fix in problem.fixes(design, &run.history) {
         let ruled_out = fix.ruled_out();
-        let tested = ruled_out.is_empty().then(|| trial.test(fix)).flatten().map(TestedFix::joined);
+        let tested = ruled_out.is_empty().then(|| retest.test(fix)).flatten().map(TestedFix::joined);
         advice.excluded.extend(ruled_out);
         let helps = |TestedFix { run: after, .. }: &TestedFix| {
             after.report.metrics.missed_runs < run.report.metrics.missed_runs
@@ -68,7 +68,7 @@ pub fn find_for_run(design: &Design, run: &TrialRun, problem: Problem) -> Advice
 impl Fix {
     /// Moves any fault whose command it has removed, and returns its design's own run. Returns `None` if that would
     /// test less than the run `before` it did.
-    pub fn own_run(&mut self, before: &TrialRun) -> Option<TrialRun> {
+    pub fn own_run(&mut self, before: &CheckedSimulation) -> Option<CheckedSimulation> {
         follow_removed_commands(&mut self.design, before).filter(|after| is_judged(&self.design, before, after))
     }
 }
@@ -82,13 +82,13 @@ impl TestedFix {
     /// If the run now fails by another cause, adds the first remedy for that.
     fn joined(self) -> TestedFix {
         let Some(problem) = self.remaining() else { return self };
-        let trial = Trial { design: &self.fix.design.adopted(), run: &self.run, problem };
-        let mut both = self.fix.joined_with(problem, &self.run.history).into_iter().filter_map(|fix| trial.test(fix));
+        let retest = Retest { design: &self.fix.design.adopted(), run: &self.run, problem };
+        let mut both = self.fix.joined_with(problem, &self.run.history).into_iter().filter_map(|fix| retest.test(fix));
         both.find(|tested| tested.holds).map(|tested| TestedFix { holds: self.holds, ..tested }).unwrap_or(self)
     }
 }
 
-impl Trial<'_> {
+impl Retest<'_> {
     /// Returns `None` if the problem stays, or something gets worse.
     fn test(self, mut fix: Fix) -> Option<TestedFix> {
         let run = fix.own_run(self.run)?;
@@ -116,24 +116,24 @@ impl Trial<'_> {
         (!Variation::OF_ANY_DESIGN.into_iter().any(is_worse_in)).then_some(TestedFix { fix, run, holds })
     }
 
-    fn has_problem(self, run: &TrialRun) -> bool {
+    fn has_problem(self, run: &CheckedSimulation) -> bool {
         run.blames().into_iter().any(|blame| self.problem.is(blame))
     }
 
     /// A fix that needs a later time limit gets no credit for what the limit alone does.
     fn is_needed_within(self, time_limit: Option<Time>) -> bool {
         time_limit == self.design.scenario.time_limit
-            || TrialRun::new(self.design, &Scenario { time_limit, ..self.design.scenario.clone() })
+            || CheckedSimulation::new(self.design, &Scenario { time_limit, ..self.design.scenario.clone() })
                 .is_none_or(|run| !run.report.passes() || self.run.report.passes())
     }
 }
 
-fn verdict(run: Option<&TrialRun>) -> RunVerdict {
+fn verdict(run: Option<&CheckedSimulation>) -> RunVerdict {
     run.map_or(RunVerdict::NoDamage, |run| run.report.run_verdict)
 }
 
 /// Returns whether `run` fails with a graver verdict than its test `had`, for a reason that the fix does not state.
-fn is_graver(fix: &Fix, run: &TrialRun, had: impl FnOnce() -> RunVerdict) -> bool {
+fn is_graver(fix: &Fix, run: &CheckedSimulation, had: impl FnOnce() -> RunVerdict) -> bool {
     run.report.run_verdict.is_failure() && {
         let had = had();
         run.blames().into_iter().any(|blame| blame.verdict < had && !(run.has_fault() && fix.states(blame)))
@@ -141,12 +141,12 @@ fn is_graver(fix: &Fix, run: &TrialRun, had: impl FnOnce() -> RunVerdict) -> boo
 }
 
 /// A fix for a stuck lock may leave nothing for the operator's `DEL` that has freed it. Any other fault must strike.
-fn is_judged(design: &Design, before: &TrialRun, after: &TrialRun) -> bool {
+fn is_judged(design: &Design, before: &CheckedSimulation, after: &CheckedSimulation) -> bool {
     let missed = &after.ineffective_faults() - &before.ineffective_faults();
     let is_removal = |index: &usize| {
         matches!(design.scenario.faults[*index].kind, FaultKind::Operator { .. } | FaultKind::Evict { .. })
     };
-    let has_doubt = |TrialRun { report, .. }: &TrialRun| {
+    let has_doubt = |CheckedSimulation { report, .. }: &CheckedSimulation| {
         // A run in which nothing could go wrong is what a remedy may lead to, as long as the work is done, or the lock
         // was not to be had anyway.
         let has_done_nothing = report.accounting.operations.iter().all(|it| it.completion != Completion::Complete);
@@ -161,7 +161,7 @@ fn is_judged(design: &Design, before: &TrialRun, after: &TrialRun) -> bool {
 }
 
 /// Returns whether at most half of `degradation` is left, and nothing worse has taken its place.
-fn is_halved(degradation: Degradation, before: &TrialRun, after: &TrialRun) -> bool {
+fn is_halved(degradation: Degradation, before: &CheckedSimulation, after: &CheckedSimulation) -> bool {
     let [old, new] = [before, after].map(|run| run.report.costs(&run.history));
     let allowed_failures = if degradation == Degradation::Failed { 0 } else { before.report.failed_requests.len() };
     2 * degradation.size(&after.report, &new) <= degradation.size(&before.report, &old)
