@@ -10,7 +10,7 @@ use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
 use locklab_history::{Machine, MessageFault};
 use locklab_scenario::{Fault, FaultKind, Scenario};
-use locklab_sweep::{Baseline, FAULTY_CLIENT, FailureMode, HEALTHY_CLIENT};
+use locklab_sweep::{FAULTY_CLIENT, FailureMode, FaultFreeRun, HEALTHY_CLIENT};
 
 use crate::placement::placements;
 
@@ -45,11 +45,11 @@ impl Expected<'_> {
         self.fault_kinds().filter_map(FaultKind::duration).fold(Span::ZERO, |total, duration| total + duration)
     }
 
-    /// Returns the faults of each run that is derived from `baseline`.
+    /// Returns the faults of each run that is derived from `fault_free`.
     ///
     /// Consecutive faults with the same trigger are one *incident*. Each incident is tried alone, and those that can
     /// hit one client are [placed](placements) independently of each other.
-    pub(super) fn injections(&self, baseline: &Baseline, lease: Span) -> Vec<Vec<Fault>> {
+    pub(super) fn injections(&self, fault_free: &FaultFreeRun, lease: Span) -> Vec<Vec<Fault>> {
         let faults = &self.0.faults;
         let mut cases = Vec::from_iter(incidents(faults).into_iter().map(|incident| vec![incident]));
         cases.push(vec![retarget(faults, FAULTY_CLIENT)]);
@@ -61,7 +61,7 @@ impl Expected<'_> {
         cases.extend(Vec::from_iter(cases.iter().map(|case| case.iter().map(tail).collect())));
 
         let distinct = cases.iter().enumerate().filter(|(index, case)| !cases[..*index].contains(case));
-        let at_each_point = |incident| baseline.at_each_point(slice::from_ref(incident));
+        let at_each_point = |incident| fault_free.at_each_point(slice::from_ref(incident));
         distinct.flat_map(|(_, case)| placements(&Vec::from_iter(case.iter().map(at_each_point)))).collect()
     }
 

@@ -8,7 +8,7 @@ use locklab_i18n::Text;
 use locklab_scenario::{Fault, MessageDirection, Milestone, Scenario, Trigger};
 use locklab_simulator::planner::faults;
 use locklab_sweep::{
-    Baseline, FAULTY_CLIENT, FailureMode, HEALTHY_CLIENT, Inapplicable, Rejection, RunOutcome, Untested,
+    FAULTY_CLIENT, FailureMode, FaultFreeRun, HEALTHY_CLIENT, Inapplicable, Rejection, RunOutcome, Untested,
 };
 
 use super::condition::Condition;
@@ -70,7 +70,7 @@ impl TestBed {
         let mut sweep =
             Sweep { test_bed: self, finding: ConditionResult::new(Condition::Mode(mode), &self.design), is_enough };
         sweep.finding.is_partial =
-            sweep.inject(&self.workloads, mode, |run| run.baseline.injections_of_size(size)).is_err();
+            sweep.inject(&self.workloads, mode, |run| run.fault_free.injections_of_size(size)).is_err();
         sweep.finding
     }
 }
@@ -147,7 +147,7 @@ impl Sweep<'_> {
         let mut attempts = Vec::new();
         let has_own_length = self.finding.condition.has_own_length(&self.test_bed.design);
         self.inject(&self.test_bed.workloads, mode, |run| {
-            let usual = run.baseline.injections();
+            let usual = run.fault_free.injections();
             attempts.push(usual.as_ref().err().cloned());
             let mut injections = usual.unwrap_or_default();
             let window = run.workload.window.filter(|_| has_own_length);
@@ -168,7 +168,7 @@ impl Sweep<'_> {
         let duration = expected.total_duration();
         let workloads = Vec::from_iter(self.test_bed.workloads.iter().map(|it| it.with_extra_time(duration)));
         let mut timings = expected.timings().into_iter();
-        timings.try_for_each(|mode| self.inject(&workloads, mode, |run| expected.injections(&run.baseline, lease)))
+        timings.try_for_each(|mode| self.inject(&workloads, mode, |run| expected.injections(&run.fault_free, lease)))
     }
 
     /// Runs each workload with each start time that `mode` calls for, and with each of its `injections`.
@@ -189,11 +189,11 @@ impl Sweep<'_> {
 
     /// If the faults delay the holder's update, that run is repeated with a rival that starts correspondingly later.
     fn inject_into(&mut self, run: &VariantRun, mut injections: Vec<Vec<Fault>>) -> Result<(), End> {
-        let baseline = &run.baseline;
-        let staging = Staging::Runs(Some(baseline.setup.failure_mode), run.variant);
+        let fault_free = &run.fault_free;
+        let staging = Staging::Runs(Some(fault_free.setup.failure_mode), run.variant);
         let origin =
             Origin::of_workload(run.workload, staging, self.finding.condition.has_own_length(&self.test_bed.design));
-        let clients = baseline.scenario.clients.len();
+        let clients = fault_free.scenario.clients.len();
         injections.retain(|faults| faults.iter().flat_map(Fault::clients).all(|id| usize::from(id.0) < clients));
         injections.iter_mut().for_each(|faults| run.workload.skip_old_ticks(faults));
         injections.dedup();
@@ -204,9 +204,9 @@ impl Sweep<'_> {
             if origin.premise().is_some_and(|premise| self.finding.provisos.contains_key(&premise)) {
                 break;
             }
-            let outcome = self.run_with(faults.clone(), baseline, None, origin)?;
+            let outcome = self.run_with(faults.clone(), fault_free, None, origin)?;
             if let Some(scenario) = run.with_later_rival(&outcome) {
-                self.run_with(faults, baseline, Some(&scenario), origin)?;
+                self.run_with(faults, fault_free, Some(&scenario), origin)?;
             }
         }
         Ok(())
@@ -216,14 +216,14 @@ impl Sweep<'_> {
     fn run_with(
         &mut self,
         mut faults: Vec<Fault>,
-        baseline: &Baseline,
+        fault_free: &FaultFreeRun,
         rescheduled: Option<&Scenario>,
         origin: Origin,
     ) -> Result<RunOutcome, End> {
-        let scenario = rescheduled.unwrap_or(&baseline.scenario);
+        let scenario = rescheduled.unwrap_or(&fault_free.scenario);
         let window = self.test_bed.workload_of(origin).and_then(|it| it.window).filter(|_| origin.has_own_length());
         loop {
-            let (outcome, history) = baseline.run_rescheduled(&faults, rescheduled)?;
+            let (outcome, history) = fault_free.run_rescheduled(&faults, rescheduled)?;
             if !window.is_some_and(|window| window.shorten(&mut faults, &outcome)) {
                 return self.add(&outcome, &history, origin, scenario, &faults).map(|()| outcome);
             }
@@ -288,20 +288,20 @@ impl From<Rejection> for End {
 }
 
 /// Returns the faults that a workload needs beyond the usual ones of a failure mode.
-fn further_injections(VariantRun { workload, variant, baseline }: &VariantRun, mode: FailureMode) -> Vec<Vec<Fault>> {
+fn further_injections(VariantRun { workload, variant, fault_free }: &VariantRun, mode: FailureMode) -> Vec<Vec<Fault>> {
     let has_queue = workload.scenario.clients[usize::from(FAULTY_CLIENT.0)].redelivery.is_some();
     match mode {
-        _ if variant.is_queued => baseline.injections_of_size(workload.last_attempt()),
+        _ if variant.is_queued => fault_free.injections_of_size(workload.last_attempt()),
         // A client that gets no reply cannot tell whether its request arrived, so both cases must be right.
         FailureMode::DropReply => {
-            baseline.at_each_point(&[vec![faults::drop(FAULTY_CLIENT, MessageDirection::Request)]])
+            fault_free.at_each_point(&[vec![faults::drop(FAULTY_CLIENT, MessageDirection::Request)]])
         }
         // A worker that is back at once uses up a delivery on its own lease.
         FailureMode::CrashHolding | FailureMode::CrashMidCall if has_queue => {
-            baseline.at_each_point(&[vec![faults::crash(FAULTY_CLIENT, Some(PROMPT_RESTART))]])
+            fault_free.at_each_point(&[vec![faults::crash(FAULTY_CLIENT, Some(PROMPT_RESTART))]])
         }
         FailureMode::Pause | FailureMode::DelayRequest => {
-            workload.until_tick(*variant).map_or(Vec::new(), |length| baseline.injections_of_size(length))
+            workload.until_tick(*variant).map_or(Vec::new(), |length| fault_free.injections_of_size(length))
         }
         _ => Vec::new(),
     }

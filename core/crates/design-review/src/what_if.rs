@@ -110,7 +110,7 @@ impl TestBed {
     /// Returns the faults of a mode at each moment, with their usual length, those during the work first.
     fn usual_injections(&self, mode: FailureMode) -> Vec<Vec<Fault>> {
         let Some(Ok(run)) = self.workloads[0].variant_runs(&self.design.lock, mode).next() else { return Vec::new() };
-        let mut injections = run.baseline.injections_of_size(usual_length(&self.design));
+        let mut injections = run.fault_free.injections_of_size(usual_length(&self.design));
         // A fault at a milestone still applies if the reader chooses another lock, unlike one at a command.
         let is_at_milestone = |fault: &Fault| matches!(fault.at.trigger, Trigger::Client { .. });
         // A late message is about the write, which then meets the next holder's.

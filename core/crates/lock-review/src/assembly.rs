@@ -1,6 +1,6 @@
 //! Assembles the report from the runs of a finished review.
 //!
-//! An [`Entry`] is a trial with its runs. The *baseline* is the
+//! An [`Entry`] is a trial with its runs. The *fault-free runs* is the
 //! first three trials, which have no fault.
 
 use std::collections::BTreeSet;
@@ -59,8 +59,8 @@ pub(super) fn assemble(review: &Review) -> ReviewReport {
     findings.sort_by_key(|finding| (finding.class, finding.accepted));
     // A semaphore has no takeover time, because the waiter gets another permit without waiting for the crashed holder.
     let crash = review.history(TrialRole::HolderCrash).filter(|crash| permits(&crash.header).is_none());
-    let thresholds = match review.baseline() {
-        Some(baseline) if !fails_without_fault(review) => Thresholds::measure(&baseline, crash),
+    let thresholds = match review.fault_free_runs() {
+        Some(fault_free) if !fails_without_fault(review) => Thresholds::measure(&fault_free, crash),
         _ => None,
     };
     ReviewReport {
@@ -92,14 +92,14 @@ fn reasons_incomplete(review: &Review) -> Vec<Text> {
     if review.is_stopped && reasons.is_empty() {
         reasons.push(messages::stopped());
     }
-    let Some(baseline) = review.baseline() else { return reasons };
-    if let Some(reason) = baseline.alone.header.untracked() {
+    let Some(fault_free) = review.fault_free_runs() else { return reasons };
+    if let Some(reason) = fault_free.alone.header.untracked() {
         reasons.push(reason.clone());
     }
-    if permits(&baseline.alone.header).is_some() {
+    if permits(&fault_free.alone.header).is_some() {
         reasons.push(messages::semaphore());
     }
-    let both_clients_entered = baseline.contended.events.iter().filter_map(entering_client).count() >= 2;
+    let both_clients_entered = fault_free.contended.events.iter().filter_map(entering_client).count() >= 2;
     if !both_clients_entered {
         reasons.push(messages::no_handover());
     }
@@ -108,16 +108,16 @@ fn reasons_incomplete(review: &Review) -> Vec<Text> {
 
 /// Returns the trials that make the review incomplete: they gave no verdict, or a violation without a known cause.
 fn inconclusive_trials(review: &Review) -> TrialReasons<'_> {
-    let lacks_baseline = review.baseline().is_none();
+    let lacks_fault_free_runs = review.fault_free_runs().is_none();
     let nothing_checked = review.selected().all(|entry| entry.runs.iter().all(Result::is_err));
     let mut failed = TrialReasons::default();
     for entry in &review.entries {
         let is_unexplained = entry.causes().any(|cause| cause.kind == CauseKind::Unexplained);
         let reason = match entry.runs.first() {
-            // A trial that `--faults` does not select matters only if there is no baseline to plan the others from.
-            Some(Err(TrialError::Inconclusive(reason))) if entry.is_selected || lacks_baseline => reason.clone(),
+            // A trial that `--faults` does not select matters only if there are no fault-free runs to plan the others from.
+            Some(Err(TrialError::Inconclusive(reason))) if entry.is_selected || lacks_fault_free_runs => reason.clone(),
             // A trial that does not apply to the lock matters only if the review has nothing else to go on.
-            Some(Err(TrialError::NotTried(reason))) if lacks_baseline || nothing_checked => reason.clone(),
+            Some(Err(TrialError::NotTried(reason))) if lacks_fault_free_runs || nothing_checked => reason.clone(),
             // Without a fault or long work, an unexplained violation is reported as a finding instead.
             Some(Ok(_)) if entry.is_selected && is_unexplained && !entry.trial.is_everyday_use() => {
                 messages::unexplained()
@@ -211,7 +211,7 @@ fn has_unaccepted(findings: &[Finding], class: FindingClass) -> bool {
     findings.iter().any(|finding| finding.class == class && !finding.accepted)
 }
 
-/// Returns the scripts of the baseline, and those that only the trial of a finding ran.
+/// Returns the scripts of the fault-free runs, and those that only the trial of a finding ran.
 fn scripts(review: &Review, findings: &[Finding]) -> Vec<Script> {
     let headers = review.header().into_iter().chain(findings.iter().map(|finding| &finding.history.header));
     let mut scripts: Vec<Script> = Vec::new();

@@ -9,7 +9,7 @@ use locklab_locks::dsl::RenewalInterval;
 use locklab_locks::{Implementation, LockCategory, LockParameter, LockSpec, RENEW_EVERY, ServerRequirement};
 use locklab_scenario::{LockSettings, Scenario};
 
-use super::baseline::Baseline;
+use super::fault_free_runs::FaultFreeRuns;
 
 /// A model of a real library (a *preset*) keeps the library's delays for any TTL from this value to its default TTL.
 /// This is also the default TTL of a real program, so the model and the program get the same delays.
@@ -27,9 +27,9 @@ const MIN_SCALED_DELAY: Span = Span(1);
 
 /// Returns whether a lock needs an assumed read timeout: it has none, and is not known to send a blocking command,
 /// which a timeout would cut short.
-pub(super) fn needs_timeout(lock: &LockSpec, baseline: &Baseline<'_>) -> bool {
+pub(super) fn needs_timeout(lock: &LockSpec, fault_free: &FaultFreeRuns<'_>) -> bool {
     let has_timeout = lock.defaults.timeout.is_some() || lock.defaults.connection.is_active();
-    let histories = [baseline.alone, baseline.contended, baseline.long_work];
+    let histories = [fault_free.alone, fault_free.contended, fault_free.long_work];
     let may_block = histories.into_iter().any(has_blocking_command)
         || matches!(&lock.implementation, Implementation::Interpreted(definition) if definition.uses_blocking_pop());
     lock.requires == ServerRequirement::Redis && !has_timeout && !may_block

@@ -1,8 +1,8 @@
 //! A review as a [`Job`]: hands out the trials, the review of the reference lock and the fixes as tasks.
 //!
-//! The fault-free *baseline* trials run first. The [`ReviewExtent`] says how many of these stages follow:
+//! The fault-free trials run first. The [`ReviewExtent`] says how many of these stages follow:
 //!
-//! 1. `Sweep` injects faults at the commands that the baseline sent.
+//! 1. `Sweep` injects faults at the commands that the fault-free runs sent.
 //! 2. `Coverage` adds each trial's *follow-ups*: its variations, and faults at any new commands that it revealed.
 //! 3. `Searches` adds model checking.
 
@@ -105,8 +105,8 @@ impl ReviewJob {
         Ok(ReviewJob { review, report_without_fixes: None, fixes: Vec::new(), fix_extent, scheduled: 0 })
     }
 
-    /// Returns whether the first batch, the fault-free baseline trials, has been handed out.
-    fn is_past_baseline(&self) -> bool {
+    /// Returns whether the first batch, the fault-free trials, has been handed out.
+    fn is_past_fault_free_runs(&self) -> bool {
         self.scheduled > 0
     }
 
@@ -115,7 +115,7 @@ impl ReviewJob {
         self.plan();
         let mut tasks = self.first_runs();
         let has_reviewed_reference = self.review.reference_harm.is_some();
-        if !has_reviewed_reference && self.is_past_baseline() {
+        if !has_reviewed_reference && self.is_past_fault_free_runs() {
             tasks.push(Task::Reference);
         }
         if tasks.is_empty() {
@@ -127,12 +127,12 @@ impl ReviewJob {
         tasks
     }
 
-    /// Plans more trials: the sweep after the baseline, and later the follow-ups. Planning the sweep sets `profile`.
+    /// Plans more trials: the sweep after the fault-free runs, and later the follow-ups. Planning the sweep sets `profile`.
     fn plan(&mut self) {
         let has_new_trials = self.review.next_to_follow_up < self.review.entries.len();
         let needs_follow_ups = self.review.extent > ReviewExtent::Sweep && has_new_trials;
         match self.review.profile {
-            None if self.is_past_baseline() => planning::plan_sweep(&mut self.review),
+            None if self.is_past_fault_free_runs() => planning::plan_sweep(&mut self.review),
             Some(profile) if needs_follow_ups => planning::plan_follow_ups(&mut self.review, &profile),
             _ => {}
         }

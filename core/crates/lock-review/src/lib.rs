@@ -1,12 +1,12 @@
 //! Reviews one lock against the [contract](locklab_explain::Rule), and reports each mistake once. See `docs/review.md`.
 //!
-//! A *trial* is one test case, in which client A takes the lock and client B usually waits for it. The *baseline*
+//! A *trial* is one test case, in which client A takes the lock and client B usually waits for it. The *fault-free runs*
 //! trials have no fault and show which commands the lock sends. Each of those commands is a *point*, and the *sweep*
 //! has one trial for each point and fault, such as "the reply to A's acquire is lost". A *variation* repeats a trial
 //! with other clients, or with other timing.
 //!
 //! ```text
-//! baseline --> points --> one trial per point and fault --> variations --> findings --> verified fixes
+//! fault-free runs --> points --> one trial per point and fault --> variations --> findings --> verified fixes
 //!                ^                    |                         |
 //!                +--- commands that these trials reveal --------+
 //! ```
@@ -47,10 +47,10 @@ mod timing;
 mod trial;
 
 // Which trials a lock gets.
-mod baseline;
 mod budget;
 mod commands;
 mod deployment;
+mod fault_free_runs;
 mod model_only;
 pub use model_only::ModelOnly;
 mod point;

@@ -1,14 +1,14 @@
 //! Adds trials to a review, in two stages.
 //!
-//! The *sweep* injects faults at the commands that the fault-free baseline trials sent. The *follow-ups* of a trial are
+//! The *sweep* injects faults at the commands that the fault-free trials sent. The *follow-ups* of a trial are
 //! its variations, and faults at any new commands that it revealed. A *point* is a command at which faults are
 //! injected. A *filter* is a value of `--faults`, which selects trials by id.
 
 use locklab_locks::LockSpec;
 
-use super::baseline::Baseline;
 use super::evidence::{Entry, permits};
 use super::extent::ReviewExtent;
+use super::fault_free_runs::FaultFreeRuns;
 use super::model_only::ModelOnly;
 use super::point::{Operation, Points};
 use super::profile::LockProfile;
@@ -17,14 +17,14 @@ use super::state::Review;
 use super::trial::Trial;
 use super::{budget, client_settings, errors, point_faults, search, sweep, variations, workloads};
 
-/// Adds the trials that depend on the baseline. There are none if a baseline trial gave no history.
+/// Adds the trials that depend on the fault-free runs. There are none if a fault-free trial gave no history.
 pub(super) fn plan_sweep(review: &mut Review) {
-    let Some(baseline) = review.baseline() else { return };
-    let points = baseline.points();
-    let profile = build_profile(review, &baseline, &points);
-    let mut trials = sweep::trials(&profile, &baseline, &points.all);
-    trials.extend(special_trials(review, &baseline));
-    review.runner.assumes_timeout = assumes_timeout(review, &baseline);
+    let Some(fault_free) = review.fault_free_runs() else { return };
+    let points = fault_free.points();
+    let profile = build_profile(review, &fault_free, &points);
+    let mut trials = sweep::trials(&profile, &fault_free, &points.all);
+    trials.extend(special_trials(review, &fault_free));
+    review.runner.assumes_timeout = assumes_timeout(review, &fault_free);
     review.profile = Some(profile);
     review.points = points;
 
@@ -45,7 +45,7 @@ pub(super) fn plan_sweep(review: &mut Review) {
 /// Adds the variations of the trials that have run since the last call, and faults at the commands they revealed.
 pub(super) fn plan_follow_ups(review: &mut Review, profile: &LockProfile) {
     let evictable_key =
-        if profile.is_single_redis() { review.baseline().and_then(|runs| runs.lease_key()) } else { None };
+        if profile.is_single_redis() { review.fault_free_runs().and_then(|runs| runs.lease_key()) } else { None };
     let mut trials = Vec::new();
     for entry in review.entries[review.next_to_follow_up..].iter().filter(|entry| !entry.trial.is_search()) {
         let Some(history) = entry.history() else { continue };
@@ -74,7 +74,7 @@ pub(super) fn plan_follow_ups(review: &mut Review, profile: &LockProfile) {
     add(review, trials);
 }
 
-fn build_profile(review: &Review, baseline: &Baseline<'_>, points: &Points) -> LockProfile {
+fn build_profile(review: &Review, fault_free: &FaultFreeRuns<'_>, points: &Points) -> LockProfile {
     let lock = review.runner.simulated();
     LockProfile {
         settings: review.settings,
@@ -83,18 +83,18 @@ fn build_profile(review: &Review, baseline: &Baseline<'_>, points: &Points) -> L
         // A real program is assumed to have timeouts. A simulated lock has them if its client times out or retries.
         has_fixed_timeouts: lock.is_none_or(|lock| lock.defaults.connection.is_active()),
         renews: points.all.iter().any(|point| point.operation == Operation::Renew),
-        server: baseline.server(),
+        server: fault_free.server(),
         calls: review.runner.optional_calls(review.first_trial()),
     }
 }
 
 /// Returns the trials that only some locks get: for manual extension, semaphores and shared mode, and the searches.
-fn special_trials(review: &Review, baseline: &Baseline<'_>) -> Vec<Trial> {
+fn special_trials(review: &Review, fault_free: &FaultFreeRuns<'_>) -> Vec<Trial> {
     let mut trials = Vec::new();
     if review.runner.extends_manually() {
         trials.extend(workloads::extensions(review.settings));
     }
-    if let Some(permits) = permits(&baseline.alone.header) {
+    if let Some(permits) = permits(&fault_free.alone.header) {
         trials.push(workloads::full_semaphore(review.settings, permits));
     }
     if review.runner.simulated().is_some_and(has_readers) {
@@ -111,10 +111,10 @@ pub(super) fn has_readers(lock: &LockSpec) -> bool {
 }
 
 /// Returns whether a simulated lock needs a read timeout that the user has not set.
-fn assumes_timeout(review: &Review, baseline: &Baseline<'_>) -> bool {
+fn assumes_timeout(review: &Review, fault_free: &FaultFreeRuns<'_>) -> bool {
     let mut keys = review.request.overrides.iter().map(|setting| setting.key.trim_start_matches("lock."));
     let is_set = keys.any(|key| ["timeout", "read_timeout"].contains(&key));
-    !is_set && review.runner.simulated().is_some_and(|lock| client_settings::needs_timeout(lock, baseline))
+    !is_set && review.runner.simulated().is_some_and(|lock| client_settings::needs_timeout(lock, fault_free))
 }
 
 /// Avoids the work that the filters of `--faults` make unnecessary. `trials` are about to be added.

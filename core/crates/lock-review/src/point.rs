@@ -58,7 +58,7 @@ pub(super) struct Point {
     pub executed: FaultTime,
     /// Whether the command relies on the script cache, and is not itself the retry after a miss.
     pub uses_script_cache: bool,
-    /// The trial that revealed the command. `None` for a command of the first, fault-free runs (the *baseline*).
+    /// The trial that revealed the command. `None` for a command of the first, fault-free runs.
     pub revealed_by: Option<Trial>,
 }
 
@@ -66,7 +66,7 @@ pub(super) struct Point {
 #[derive(Debug, Default)]
 pub(super) struct Points {
     pub all: Vec<Point>,
-    /// The server whose commands become points. On a quorum, the last node's baseline commands are points too.
+    /// The server whose commands become points. On a quorum, the last node's fault-free commands are points too.
     server: NodeId,
     /// The commands that already have a point.
     known: BTreeSet<Signature>,
@@ -75,7 +75,7 @@ pub(super) struct Points {
 }
 
 /// A command of a fault-free run that becomes a point.
-struct BaselineCommand<'a> {
+struct FaultFreeCommand<'a> {
     sent: &'a SentCommand,
     /// Its number among the operation's points on its node, from 1.
     number: usize,
@@ -89,12 +89,12 @@ impl Points {
     }
 
     /// Adds the commands of an operation in a fault-free history.
-    pub fn add_baseline(&mut self, operation: Operation, history: &History) {
+    pub fn add_fault_free_runs(&mut self, operation: Operation, history: &History) {
         let client = if operation == Operation::Wait { WAITER } else { HOLDER };
         let all: Vec<SentCommand> = commands(history).into_iter().filter(|sent| sent.client == client).collect();
         let node_count = history.header.independent_nodes().max(1) as u8;
         let last_node = NodeId(node_count - 1);
-        for BaselineCommand { sent, number, follows_script_load } in self.pick(operation, &all, last_node) {
+        for FaultFreeCommand { sent, number, follows_script_load } in self.pick(operation, &all, last_node) {
             let mut point = Point::new(sent, operation, number, &history.header);
             // The script has just been loaded, so this command gets no trial that flushes the script cache.
             if follows_script_load {
@@ -116,11 +116,11 @@ impl Points {
     ///
     /// To limit the number of trials, this includes only commands to the first and the last node (for a wait, only the
     /// first), and only the first iteration of a polling or renewal loop.
-    fn pick<'a>(&self, operation: Operation, all: &'a [SentCommand], last_node: NodeId) -> Vec<BaselineCommand<'a>> {
+    fn pick<'a>(&self, operation: Operation, all: &'a [SentCommand], last_node: NodeId) -> Vec<FaultFreeCommand<'a>> {
         let is_wait = operation == Operation::Wait;
         let is_loop = is_wait || operation == Operation::Renew;
         let last_in_phase = all.iter().rposition(|sent| sent.signature.phase == operation.phase()).unwrap_or(0);
-        let mut picked: Vec<BaselineCommand<'a>> = Vec::new();
+        let mut picked: Vec<FaultFreeCommand<'a>> = Vec::new();
         for (index, sent) in all.iter().enumerate() {
             // A wait includes everything before B's last acquire command, such as releases that undo failed attempts.
             let is_in_operation = sent.signature.phase == operation.phase() || (is_wait && index < last_in_phase);
@@ -131,7 +131,7 @@ impl Points {
             // In a loop, a name that is already picked marks the next iteration, unless it is the retry after `SCRIPT`.
             let is_repeat = is_loop && !follows_script_load && picked_names.contains(&sent.signature.name.as_str());
             if is_in_operation && is_selected_node && !is_repeat && picked_names.len() < MAX_COMMANDS {
-                picked.push(BaselineCommand { sent, number: picked_names.len() + 1, follows_script_load });
+                picked.push(FaultFreeCommand { sent, number: picked_names.len() + 1, follows_script_load });
             }
         }
         picked.sort_by_key(|command| (command.number, command.sent.node));

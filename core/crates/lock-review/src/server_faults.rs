@@ -11,8 +11,8 @@ use locklab_i18n::{Text, tr};
 use locklab_scenario::{Fault, FaultKind, FaultTime};
 use locklab_simulator::planner::faults;
 
-use super::baseline::Baseline;
 use super::client::{Client, HOLDER, WAITER};
+use super::fault_free_runs::FaultFreeRuns;
 use super::model_only::ModelOnly;
 use super::point::{Operation, Point};
 use super::profile::LockProfile;
@@ -28,8 +28,8 @@ use super::{deployment, workloads};
 const FAULT_TOLERANT_NODES: u8 = 3;
 
 /// Returns the trials in which a single Redis master fails over, gives its slot away, or refuses writes.
-pub(super) fn replication(profile: &LockProfile, baseline: &Baseline<'_>) -> Vec<Trial> {
-    let header = &baseline.alone.header;
+pub(super) fn replication(profile: &LockProfile, fault_free: &FaultFreeRuns<'_>) -> Vec<Trial> {
+    let header = &fault_free.alone.header;
     let mut trials = Vec::new();
     if profile.settings.topology.is_some() {
         trials.extend(deployment::failovers(profile.settings, header, profile.server));
@@ -39,7 +39,7 @@ pub(super) fn replication(profile: &LockProfile, baseline: &Baseline<'_>) -> Vec
     }
     // The simulator cannot move slots, so only a real program gets these trials.
     let slots_can_move = profile.settings.topology == Some(Deployment::Cluster) && !profile.is_simulated;
-    if slots_can_move && let Some(key) = baseline.lease_key() {
+    if slots_can_move && let Some(key) = fault_free.lease_key() {
         trials.extend(deployment::migrations(profile, header, &key));
     }
     let title = tr!("The server answers writes with an error");
@@ -99,9 +99,9 @@ fn cut_off_from_minority(client: ClientId, nodes: u8) -> impl Iterator<Item = Fa
 ///
 /// While A has a bare majority, B's attempts succeed only on the other nodes, whose counters run ahead. After B, C gets
 /// the same majority as A, and so may get a lower fencing token than B.
-pub(super) fn diverging_counters(profile: &LockProfile, baseline: &Baseline<'_>) -> Option<Trial> {
+pub(super) fn diverging_counters(profile: &LockProfile, fault_free: &FaultFreeRuns<'_>) -> Option<Trial> {
     let settings = profile.settings;
-    if settings.nodes < FAULT_TOLERANT_NODES || !baseline.has_fencing_token() {
+    if settings.nodes < FAULT_TOLERANT_NODES || !fault_free.has_fencing_token() {
         return None;
     }
     let title = tr!("Three clients get the lock from different majorities");

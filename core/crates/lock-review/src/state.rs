@@ -6,10 +6,10 @@ use locklab_api::Error;
 use locklab_history::{Header, History};
 use locklab_locks::{Defaults, Implementation};
 
-use super::baseline::Baseline;
 use super::budget::Budget;
 use super::evidence::Entry;
 use super::extent::ReviewExtent;
+use super::fault_free_runs::FaultFreeRuns;
 use super::model_only::ModelOnly;
 use super::point::Points;
 use super::profile::LockProfile;
@@ -28,9 +28,9 @@ pub(super) struct Review {
     pub extent: ReviewExtent,
     /// Set if the review is only a step of a larger job, which needs just the findings.
     pub omits_fixes_and_replay_codes: bool,
-    /// The trials in the order of planning, starting with the fault-free baseline trials.
+    /// The trials in the order of planning, starting with the fault-free trials.
     pub entries: Vec<Entry>,
-    /// What the baseline has shown about the lock, once it has run.
+    /// What the fault-free runs have shown about the lock, once they have ended.
     pub profile: Option<LockProfile>,
     /// The commands at which faults are injected.
     pub points: Points,
@@ -49,15 +49,15 @@ pub(super) struct Review {
 }
 
 impl Review {
-    /// Starts a review with its baseline trials. Fails if the lock does not accept the settings.
+    /// Starts a review with its fault-free trials. Fails if the lock does not accept the settings.
     pub fn new(
         request: &ReviewRequest,
         settings: ReviewSettings,
         runner: Runner,
         extent: ReviewExtent,
     ) -> Result<Review, Error> {
-        let baseline = workloads::baseline(settings);
-        let [_, contended, _] = &baseline;
+        let fault_free = workloads::fault_free_trials(settings);
+        let [_, contended, _] = &fault_free;
         runner.validate(contended)?;
         let wants_every_trial = request.is_thorough || request.is_filtered();
         Ok(Review {
@@ -66,7 +66,7 @@ impl Review {
             runner,
             extent,
             omits_fixes_and_replay_codes: false,
-            entries: baseline.map(|trial| Entry::new(trial, request)).into(),
+            entries: fault_free.map(|trial| Entry::new(trial, request)).into(),
             profile: None,
             points: Points::default(),
             budget: if wants_every_trial { Budget::unlimited() } else { Budget::for_ttl(settings.ttl) },
@@ -78,9 +78,9 @@ impl Review {
         })
     }
 
-    /// Returns the histories of the baseline trials, unless one of them has none.
-    pub fn baseline(&self) -> Option<Baseline<'_>> {
-        Some(Baseline {
+    /// Returns the histories of the fault-free trials, unless one of them has none.
+    pub fn fault_free_runs(&self) -> Option<FaultFreeRuns<'_>> {
+        Some(FaultFreeRuns {
             alone: self.history(TrialRole::Alone)?,
             contended: self.history(TrialRole::Contended)?,
             long_work: self.history(TrialRole::LongWork)?,

@@ -1,4 +1,4 @@
-//! Plans the sweep: the faults and workloads to try once the fault-free baseline trials have run.
+//! Plans the sweep: the faults and workloads to try once the fault-free trials have run.
 //!
 //! Client A is the holder of the lock, and client B waits for it.
 
@@ -9,9 +9,9 @@ use locklab_i18n::{Text, tr};
 use locklab_scenario::{FaultKind, FaultTime, FaultType, MessageDirection, Milestone};
 use locklab_simulator::planner::faults;
 
-use super::baseline::Baseline;
 use super::client::{HOLDER, WAITER};
 use super::extent::ReviewExtent;
+use super::fault_free_runs::FaultFreeRuns;
 use super::model_only::ModelOnly;
 use super::point::{Operation, Point};
 use super::precondition::Precondition;
@@ -24,7 +24,7 @@ use super::trial::{ClockOffset, Trial, TrialRole};
 use super::{point_faults, server_faults, workloads};
 
 /// Returns the trials of the sweep, simplest first. `points` are the commands at which to inject faults.
-pub(super) fn trials(profile: &LockProfile, baseline: &Baseline<'_>, points: &[Point]) -> Vec<Trial> {
+pub(super) fn trials(profile: &LockProfile, fault_free: &FaultFreeRuns<'_>, points: &[Point]) -> Vec<Trial> {
     let mut trials = workloads::common(profile);
     // A program gets this trial below, among those whose outcome depends on timing.
     if profile.is_simulated {
@@ -34,15 +34,15 @@ pub(super) fn trials(profile: &LockProfile, baseline: &Baseline<'_>, points: &[P
     trials.extend(holder_faults(profile));
     trials.push(late_write(profile).for_models(ModelOnly::LateWrite));
     if profile.is_single_redis() {
-        trials.extend(server_faults::replication(profile, baseline));
+        trials.extend(server_faults::replication(profile, fault_free));
     }
-    trials.extend(server_faults::faulty_nodes(profile, &baseline.alone.header, points));
+    trials.extend(server_faults::faulty_nodes(profile, &fault_free.alone.header, points));
     trials.extend(points.iter().flat_map(|point| point_faults::trials(profile, point)));
-    trials.extend(server_faults::lost_leases(profile, baseline.lease_key()));
-    trials.extend(server_faults::diverging_counters(profile, baseline));
+    trials.extend(server_faults::lost_leases(profile, fault_free.lease_key()));
+    trials.extend(server_faults::diverging_counters(profile, fault_free));
     trials.extend(skewed_clocks(profile));
     if !profile.is_simulated {
-        let mut program_only = workloads::program(profile, baseline.lease_key());
+        let mut program_only = workloads::program(profile, fault_free.lease_key());
         if let Some(renewal) = points.iter().find(|point| point.operation == Operation::Renew) {
             program_only.extend(watchdog_faults(profile));
             program_only.push(failed_release_during_renewal(profile, renewal));

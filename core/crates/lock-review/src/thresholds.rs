@@ -8,8 +8,8 @@ use locklab_history::wire::ClientId;
 use locklab_history::{ClientEvent, Event, EventKind, FaultEvent, History, LeaseIndex, Margins, RenewalMargin};
 use serde::{Deserialize, Serialize};
 
-use super::baseline::Baseline;
 use super::client::HOLDER;
+use super::fault_free_runs::FaultFreeRuns;
 
 /// The measured time limits of a lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,15 +27,15 @@ pub struct Thresholds {
 }
 
 impl Thresholds {
-    /// Measures the fault-free `baseline` runs, and the run in which the holder crashes.
+    /// Measures the fault-free runs, and the run in which the holder crashes.
     ///
     /// Returns `None` if Locklab could not track the holder's lease.
-    pub(super) fn measure(baseline: &Baseline<'_>, crash: Option<&History>) -> Option<Thresholds> {
-        if !holder_enters_with_lease(baseline.alone) {
+    pub(super) fn measure(fault_free: &FaultFreeRuns<'_>, crash: Option<&History>) -> Option<Thresholds> {
+        if !holder_enters_with_lease(fault_free.alone) {
             return None;
         }
-        let alone = Margins::measure(baseline.alone);
-        let long_work = Margins::of_clients(baseline.long_work, |client| client == HOLDER);
+        let alone = Margins::measure(fault_free.alone);
+        let long_work = Margins::of_clients(fault_free.long_work, |client| client == HOLDER);
         let renews = long_work.is_some_and(|margins| margins.renewal == RenewalMargin::Kept);
         let pause_alone = alone.map(|margins| margins.longest_pause);
         // A renewed lease can have less time left just before a renewal than at the end of short work, so the longest

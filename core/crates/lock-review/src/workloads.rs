@@ -29,7 +29,7 @@ const MAX_CLIENTS: usize = 26;
 const EXCESS_CLIENTS: usize = 2;
 
 /// Returns the trials from whose histories the others are planned.
-pub(super) fn baseline(settings: ReviewSettings) -> [Trial; 3] {
+pub(super) fn fault_free_trials(settings: ReviewSettings) -> [Trial; 3] {
     let alone = fault_free("alone", tr!("One client, no fault"), settings).without_waiter();
     let contended = fault_free("contended", tr!("Two clients compete, no fault"), settings);
     let long_work = fault_free("long-work", tr!("The work takes 1.5 TTLs"), settings);

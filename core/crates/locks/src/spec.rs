@@ -483,7 +483,7 @@ impl LockSpec {
         matches!(&self.implementation, Implementation::Interpreted(definition) if definition.uses_transactions())
     }
 
-    /// Returns whether the lock sends no commands at all, like the `none` baseline.
+    /// Returns whether the lock sends no commands at all, like the lock `none`.
     pub fn is_no_op(&self) -> bool {
         matches!(&self.implementation, Implementation::Interpreted(definition) if definition.lines.is_empty())
     }

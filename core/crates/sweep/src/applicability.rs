@@ -3,11 +3,11 @@
 use locklab_history::{EventKind, Machine};
 use locklab_scenario::Topology;
 
-use super::baseline::Baseline;
+use super::fault_free_run::FaultFreeRun;
 use super::setup::Rejection;
 use super::{FailureMode, Inapplicable, Unmodelled};
 
-impl Baseline<'_> {
+impl FaultFreeRun<'_> {
     /// Fails if the mechanism, or its model, lacks the part that the failure mode breaks.
     pub(super) fn check_applicable(&self) -> Result<(), Rejection> {
         self.inapplicable().map_or(Ok(()), |reason| Err(Rejection::Inapplicable(reason)))?;

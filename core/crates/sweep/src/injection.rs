@@ -1,7 +1,7 @@
 //! Expands a failure mode into the concrete faults of each run.
 //!
 //! Each run injects its faults at one *injection point*: an event of the faulty client in the fault-free run
-//! (the [`Baseline`]). The faulty client takes the lock first, and the healthy client competes with it.
+//! (the [`FaultFreeRun`]). The faulty client takes the lock first, and the healthy client competes with it.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use locklab_history::{EventKind, Machine};
 use locklab_scenario::{Fault, FaultKind, FaultTime, MessageDirection, ResourceStore};
 use locklab_simulator::planner::{Activity, ClientPhase, InjectionPoint, error_times, faults, injection_points};
 
-use super::baseline::Baseline;
+use super::fault_free_run::FaultFreeRun;
 use super::outcome::{FAULTY_CLIENT, HEALTHY_CLIENT};
 use super::setup::Rejection;
 use super::{FailureMode, Inapplicable};
@@ -20,13 +20,13 @@ use super::{FailureMode, Inapplicable};
 /// The faults of one run, which are injected together.
 type FaultSet = Vec<FaultKind>;
 
-impl Baseline<'_> {
+impl FaultFreeRun<'_> {
     /// Returns the faults of each run, with the default fault durations.
     pub fn injections(&self) -> Result<Vec<Vec<Fault>>, Rejection> {
         self.expand(&self.setup.fault_durations(), self.setup.clock_jump())
     }
 
-    /// Like [`Baseline::injections`], for one duration or clock jump. Empty if the failure mode does not apply.
+    /// Like [`FaultFreeRun::injections`], for one duration or clock jump. Empty if the failure mode does not apply.
     pub fn injections_of_size(&self, size: Span) -> Vec<Vec<Fault>> {
         self.expand(&[size], size).unwrap_or_default()
     }

@@ -3,14 +3,14 @@
 //! A [`Mechanism`] is a lock with a protection at the resource, and a [`FailureMode`] is a kind of fault.
 //! `locklab_design_review` makes the workloads. For each workload and failure mode:
 //!
-//! 1. Create a [`Setup`], and make a [`Baseline`] for each choice of start times.
-//! 2. [Repeat](Baseline::run_rescheduled) that run with each of its [injections](Baseline::injections).
+//! 1. Create a [`Setup`], and make a [`FaultFreeRun`] for each choice of start times.
+//! 2. [Repeat](FaultFreeRun::run_rescheduled) that run with each of its [injections](FaultFreeRun::injections).
 //! 3. Add the outcomes to a [`Tally`], which gives the [`CellResult`].
 
 mod applicability;
-mod baseline;
 mod durations;
 mod failure_mode;
+mod fault_free_run;
 mod fault_support;
 mod injection;
 mod mechanism;
@@ -23,9 +23,9 @@ mod tally;
 mod timing;
 mod usage;
 
-pub use baseline::{Baseline, run_once};
 pub use durations::LASTING;
 pub use failure_mode::{FailureMode, UnknownFailureMode};
+pub use fault_free_run::{FaultFreeRun, run_once};
 pub use fault_support::{FaultSupport, wider_class};
 pub use mechanism::{Mechanism, Protection, UnknownMechanism, main_mechanisms, mechanisms};
 pub use outcome::{FAULTY_CLIENT, Goal, HEALTHY_CLIENT, Rank, RunOutcome};

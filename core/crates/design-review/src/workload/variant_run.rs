@@ -3,7 +3,7 @@
 use locklab_history::time::Time;
 use locklab_locks::LockSpec;
 use locklab_scenario::Scenario;
-use locklab_sweep::{Baseline, FailureMode, HEALTHY_CLIENT, Rejection, RunOutcome, Setup};
+use locklab_sweep::{FailureMode, FaultFreeRun, HEALTHY_CLIENT, Rejection, RunOutcome, Setup};
 
 use super::Workload;
 use super::for_runs::THIRD_CLIENT;
@@ -14,7 +14,7 @@ use crate::test_case::Rival;
 pub(crate) struct VariantRun<'a> {
     pub workload: &'a Workload,
     pub variant: Variant,
-    pub baseline: Baseline<'a>,
+    pub fault_free: FaultFreeRun<'a>,
 }
 
 impl Workload {
@@ -40,8 +40,8 @@ impl Workload {
     ) -> impl Iterator<Item = Result<VariantRun<'a>, Rejection>> {
         let setup = self.setup(lock, mode);
         self.variants(lock, mode).into_iter().map(move |variant| {
-            let baseline = setup.baseline(self.scenario_for(lock, Some(mode), variant))?;
-            Ok(VariantRun { workload: self, variant, baseline })
+            let fault_free = setup.run_without_faults(self.scenario_for(lock, Some(mode), variant))?;
+            Ok(VariantRun { workload: self, variant, fault_free })
         })
     }
 }
@@ -50,8 +50,8 @@ impl VariantRun<'_> {
     /// If the fault in `run` delayed the holder's update, returns the scenario with a rival that starts late enough to
     /// read just before that update. For `DelayRelease`, the holder's release takes the place of its update.
     pub fn with_later_rival(&self, run: &RunOutcome) -> Option<Scenario> {
-        let VariantRun { workload, variant, baseline } = self;
-        let Setup { lock, failure_mode, first_start, .. } = baseline.setup;
+        let VariantRun { workload, variant, fault_free } = self;
+        let Setup { lock, failure_mode, first_start, .. } = fault_free.setup;
         workload.rival().filter(|_| workload.id.pairing.rival != Rival::Faster && workload.ticks.is_none())?;
         let is_release = failure_mode == FailureMode::DelayRelease;
         let moment = if is_release { run.last_release? } else { run.last_update? };
@@ -63,7 +63,7 @@ impl VariantRun<'_> {
         if !is_first_variant || run.is_corrupted() || stagger <= workload.late_stagger() {
             return None;
         }
-        let mut scenario = baseline.scenario.clone();
+        let mut scenario = fault_free.scenario.clone();
         scenario.clients[usize::from(HEALTHY_CLIENT.0)].starts = start + stagger;
         if is_release {
             scenario.clients[THIRD_CLIENT].starts = moment + HEAD_START;

@@ -126,7 +126,7 @@ impl Probe {
 /// Returns each probe's operation and trial: one client, a waiter that does not retry, a holder that acquires again,
 /// a renewal, a server that refuses writes, and a reset or a lost request at each operation's first command.
 fn probe_trials(settings: ReviewSettings, extends_manually: bool) -> Vec<(Phase, Trial)> {
-    let [alone, mut contended, long_work] = workloads::baseline(settings);
+    let [alone, mut contended, long_work] = workloads::fault_free_trials(settings);
     let alone = alone.working(SHORT_WORK);
     let [extension, ..] = workloads::extensions(settings);
     let renewing = if extends_manually { extension } else { long_work }.without_waiter();

@@ -72,7 +72,7 @@ pub struct Observation<'a> {
 /// A rule that derives the holders of a lock from the servers' records.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum HolderRule {
-    /// There is never a holder. Used by the `none` baseline, and if the holders are unknown.
+    /// There is never a holder. Used by the lock `none`, and if the holders are unknown.
     NoHolder,
     /// The holders are the owners of certain keys, hash fields or members (Redis).
     Entries(EntryRule),

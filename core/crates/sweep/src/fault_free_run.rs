@@ -18,7 +18,7 @@ use super::{FailureMode, Untested};
 const TOLERATED_WAIT: Fraction = Fraction::times(3);
 
 /// A scenario that is prepared for the faults of one failure mode, and its history without them.
-pub struct Baseline<'a> {
+pub struct FaultFreeRun<'a> {
     /// What all runs of the cell share.
     pub setup: Setup<'a>,
     /// The scenario, without faults.
@@ -29,14 +29,14 @@ pub struct Baseline<'a> {
 
 impl<'a> Setup<'a> {
     /// Runs the workload's scenario for one choice of start times. It must have no faults.
-    pub fn baseline(&self, scenario: Scenario) -> Result<Baseline<'a>, Rejection> {
+    pub fn run_without_faults(&self, scenario: Scenario) -> Result<FaultFreeRun<'a>, Rejection> {
         let plan = plan(&scenario, self.lock)?;
         let history = simulate(plan.clone().into())?;
-        Ok(Baseline { setup: *self, scenario, plan, history })
+        Ok(FaultFreeRun { setup: *self, scenario, plan, history })
     }
 }
 
-impl Baseline<'_> {
+impl FaultFreeRun<'_> {
     /// Repeats the run with `faults` injected, and judges it. It has the start times of a `copy` of the scenario if
     /// there is one, which is much faster than planning that anew. Each of its clients must be a process that runs
     /// once.
@@ -76,7 +76,7 @@ impl Baseline<'_> {
     }
 }
 
-/// Runs a scenario that belongs to no failure mode, within the same limits as a [`Baseline`].
+/// Runs a scenario that belongs to no failure mode, within the same limits as a [`FaultFreeRun`].
 pub fn run_once(scenario: &Scenario, lock: &LockSpec) -> Result<History, Rejection> {
     simulate(plan(scenario, lock)?.into())
 }

@@ -1,4 +1,4 @@
-//! The baseline is a lock's first three runs, without faults. The other trials are planned from what it shows.
+//! A lock's first three runs, without faults. The other trials are planned from what they show.
 
 use std::sync::Arc;
 
@@ -7,8 +7,8 @@ use locklab_history::{ClientEvent, EventKind, History, LockEvent, Token};
 
 use super::point::{Operation, Points};
 
-/// The histories of the baseline trials.
-pub(super) struct Baseline<'a> {
+/// The histories of the fault-free trials.
+pub(super) struct FaultFreeRuns<'a> {
     /// One client acquires and releases the lock.
     pub alone: &'a History,
     /// A second client waits for the lock.
@@ -17,14 +17,14 @@ pub(super) struct Baseline<'a> {
     pub long_work: &'a History,
 }
 
-impl Baseline<'_> {
+impl FaultFreeRuns<'_> {
     /// Returns the commands of these runs at which to inject faults.
     pub fn points(&self) -> Points {
         let mut points = Points::new(self.server());
-        points.add_baseline(Operation::Acquire, self.alone);
-        points.add_baseline(Operation::Release, self.alone);
-        points.add_baseline(Operation::Renew, self.long_work);
-        points.add_baseline(Operation::Wait, self.contended);
+        points.add_fault_free_runs(Operation::Acquire, self.alone);
+        points.add_fault_free_runs(Operation::Release, self.alone);
+        points.add_fault_free_runs(Operation::Renew, self.long_work);
+        points.add_fault_free_runs(Operation::Wait, self.contended);
         points
     }
 
