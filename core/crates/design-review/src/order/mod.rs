@@ -48,11 +48,11 @@ impl<'a> Order<'a> {
             Change::BetterAndWorse => tr!("change" => "Better and worse"),
         };
         let reasons = [0, 1].into_iter().filter(|_| self.by_verdict().is_eq()).filter_map(|it| self.main_clause(it));
-        let price = self.doubled_wait().map(|[before, after]| match before {
+        let drawback = self.doubled_wait().map(|[before, after]| match before {
             Span::ZERO => tr!("a crash now blocks the others for up to {after}", after),
             _ => tr!("the wait after a crash rises from {before} to {after}", before, after),
         });
-        let clauses = reasons.chain(price).fold(verdicts, |left, right| tr!("{left}; {right}", left, right));
+        let clauses = reasons.chain(drawback).fold(verdicts, |left, right| tr!("{left}; {right}", left, right));
         tr!("{label}: {text}", label, text = clauses)
     }
 

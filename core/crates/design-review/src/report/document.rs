@@ -75,7 +75,7 @@ impl DesignReport {
                 }
             };
             // Whoever may leave the design as it is needs no code, unless that makes it safe for nothing.
-            let is_free = remedy.verdict == Verdict::Safe && !remedy.has_price;
+            let is_free = remedy.verdict == Verdict::Safe && !remedy.has_drawback;
             if index == 0 && (self.leaving.is_none() || is_free) {
                 doc.section(remedy.heading(index), write_code);
             } else {

@@ -1,4 +1,4 @@
-//! The remedies of a report, each with what then remains and its price.
+//! The remedies of a report, each with what then remains and its drawback.
 
 use locklab_edits::fix::Caveat;
 use locklab_edits::wording::{advice, assumption, details, exclusion, instructions, no_remedy};
@@ -28,14 +28,15 @@ pub struct DesignFix {
     pub change: Change,
     /// The edits as a diff.
     pub code: DesignCode,
-    /// The values that were tested, and the price, in sentences.
+    /// The values that were tested, and the drawback, in sentences.
     pub notes: Vec<Text>,
     /// What can still go wrong with the edits, or that nothing did.
     pub outcome: Text,
     /// What the edits assume to be possible: a name for `ruled_out`, and a clause.
     pub assumptions: Vec<(String, Text)>,
     /// Whether it costs more than a change of code.
-    pub has_price: bool,
+    #[serde(rename = "has_price")]
+    pub has_drawback: bool,
     /// The scenario with the edits, and with the comments of the user's file.
     #[serde(skip)]
     pub scenario: String,
@@ -89,20 +90,20 @@ impl DesignFix {
             change: remedy.change,
             code: DesignCode::new(current, &fix.design).unwrap_or_default(),
             details: details.iter().count(),
-            notes: details.into_iter().chain(price(remedy)).collect(),
+            notes: details.into_iter().chain(drawback(remedy)).collect(),
             outcome: outcome(review, edited),
             assumptions: Vec::from_iter(
                 fix.design.assumptions().into_iter().map(|it| (it.name().into(), assumption(it))),
             ),
-            has_price: fix.has_price(),
+            has_drawback: fix.has_drawback(),
             scenario: fix.design.scenario.rewrite(source),
         }
     }
 
-    /// Returns what to do, and then what remains and at what price.
+    /// Returns what to do, and then what remains and its drawback.
     pub fn paragraphs(&self) -> [Text; 2] {
-        let (details, price) = self.notes.split_at(self.details);
-        [(&self.summary, details), (&self.outcome, price)]
+        let (details, drawback) = self.notes.split_at(self.details);
+        [(&self.summary, details), (&self.outcome, drawback)]
             .map(|(first, rest)| paragraph([first].into_iter().chain(rest).cloned()))
     }
 }
@@ -157,7 +158,7 @@ fn outcome(review: &Review, edited: &Assessment) -> Text {
     }
 }
 
-fn price(Remedy { fix, loss, longer_wait, .. }: &Remedy) -> impl Iterator<Item = Text> {
+fn drawback(Remedy { fix, loss, longer_wait, .. }: &Remedy) -> impl Iterator<Item = Text> {
     // The caveat of a claim says that already.
     let loss = loss.as_ref().filter(|_| !fix.caveats.contains(&Caveat::LostRun));
     let loss = loss.map(|clause| tr!("It is also worse in one way: {clause}.", clause));

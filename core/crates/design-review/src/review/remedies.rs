@@ -81,13 +81,13 @@ impl Review {
         Some(if has_index(self.remedies().first()?) { in_its_place.unwrap_or(0) } else { 0 })
     }
 
-    /// Returns that index, unless the remedy has a price that only the reader can accept, or would not pass
+    /// Returns that index, unless the remedy has a drawback that only the reader can accept, or would not pass
     /// against the current design as its baseline.
     pub(crate) fn written_remedy(&self) -> Option<usize> {
         let (index, advice) = (self.default_remedy()?, self.advice.as_ref()?);
         let Remedy { fix, change, design, .. } = &advice.listed[index];
         let is_judged = self.verdict_of(*design) != Verdict::NotJudged;
-        (is_judged && !change.is_worse() && (advice.is_needed() || !fix.has_price())).then_some(index)
+        (is_judged && !change.is_worse() && (advice.is_needed() || !fix.has_drawback())).then_some(index)
     }
 
     /// Begins the advice, if the current design fails.

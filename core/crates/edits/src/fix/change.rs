@@ -55,7 +55,7 @@ pub enum Caveat {
 
 impl Caveat {
     /// Returns whether it costs more than a change of code.
-    pub fn is_price(self) -> bool {
+    pub fn is_drawback(self) -> bool {
         matches!(self, Caveat::CallKey | Caveat::LostRun | Caveat::DeclinedCall | Caveat::Migration)
     }
 

@@ -60,8 +60,8 @@ impl Problem {
 
 impl Fix {
     /// Returns whether it costs more than a change of code.
-    pub fn has_price(&self) -> bool {
-        self.caveats.iter().any(|caveat| caveat.is_price())
+    pub fn has_drawback(&self) -> bool {
+        self.caveats.iter().any(|caveat| caveat.is_drawback())
     }
 
     /// Returns whether the design had this remedy already, so that the edits only make it stronger.

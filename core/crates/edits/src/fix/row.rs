@@ -91,7 +91,7 @@ impl Row {
     /// Returns its kind of data and its remedies in words. `name` gives the name of a cause.
     pub fn describe(&self, name: impl Fn(Cause) -> String) -> [Text; 2] {
         let together = |changes: &[Change]| {
-            let titles = changes.iter().map(|change| match change.caveat.is_some_and(|it| it.is_price()) {
+            let titles = changes.iter().map(|change| match change.caveat.is_some_and(|it| it.is_drawback()) {
                 true => tr!("{change} (*price*)", change = change.title),
                 false => change.title.text(),
             });
