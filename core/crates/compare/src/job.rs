@@ -133,7 +133,7 @@ impl CompareJob {
         let columns = Vec::from_iter(columns.filter(|(_, it)| it.0 == adjustment).map(|(mode, it)| (mode, it.1)));
         let tests = Tests::run(design, adjustment, &columns, &self.request, is_stopped);
         let price = || match self.request.priced_work() {
-            Some(work) => Price::of_standard_crowd(&design.scenario, &design.lock, work),
+            Some(work) => Price::of_standard_load(&design.scenario, &design.lock, work),
             None => Price::of(&design.scenario, &design.lock),
         };
         let with_price = |verdict: CellVerdict| (verdict.clone(), (!verdict.is_failure()).then(price).flatten());

@@ -1,6 +1,6 @@
 //! The price of a mechanism: its servers, and how it performs when nothing fails or its holder crashes.
 //!
-//! All figures come from one *crowd*: a scenario without faults whose clients start together. Servers have unlimited
+//! All figures come from one *load*: a scenario without faults whose clients start together. Servers have unlimited
 //! CPU, and take no time for disks or consensus.
 
 use std::collections::BTreeMap;
@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 /// The time, in TTLs, within which a waiting client gets the lock of a crashed holder, if it ever does.
 const TIME_TO_TAKE_OVER: Fraction = Fraction::times(6);
 
-/// The step limit of a run, which the crowd must stay within.
+/// The step limit of a run, which the load must stay within.
 const MAX_STEPS: u64 = 1_000_000;
 
 /// What a mechanism costs.
@@ -36,7 +36,7 @@ pub struct Price {
     /// The longest time that one operation spent on anything but its work: waiting, requests and retries.
     #[serde(rename = "longest_wait_micros")]
     pub longest_wait: Span,
-    /// What the run of the crowd cost.
+    /// What the run of the load cost.
     #[serde(flatten)]
     pub usage: Usage,
 }
@@ -56,7 +56,7 @@ impl Servers {
 }
 
 impl Price {
-    /// The clients of the standard crowd, which all use one key.
+    /// The clients of the standard load, which all use one key.
     pub const CLIENTS: u8 = 20;
     /// The work in each of its operations, unless the user gave another.
     pub const WORK: Span = Span::from_millis(10);
@@ -68,11 +68,11 @@ impl Price {
         Price::POLLING.max(Span::from_millis(work.as_millis() / 20))
     }
 
-    /// Measures a lock with the standard crowd: copies of a scenario's first client, each with several operations of
+    /// Measures a lock with the standard load: copies of a scenario's first client, each with several operations of
     /// this much `work`. It has no replicas, unless the lock needs them.
-    pub fn of_standard_crowd(scenario: &Scenario, lock: &LockSpec, work: Span) -> Option<Price> {
-        let mut crowd = copies_of_first(scenario, Price::CLIENTS);
-        for client in &mut crowd.clients {
+    pub fn of_standard_load(scenario: &Scenario, lock: &LockSpec, work: Span) -> Option<Price> {
+        let mut load = copies_of_first(scenario, Price::CLIENTS);
+        for client in &mut load.clients {
             client
                 .steps
                 .iter_mut()
@@ -81,51 +81,51 @@ impl Price {
             (client.runs, client.write_attempts) = (if work <= Price::POLLING { 10 } else { 2 }, None);
             client.change_wait(None);
         }
-        crowd.lock.retry = Price::polling(work);
-        let mut plain = crowd.clone();
+        load.lock.retry = Price::polling(work);
+        let mut plain = load.clone();
         plain.servers.topology.take_if(|topology| matches!(topology, Topology::Replicated { .. }));
         let needs_replicas = lock.parameter(LockSpec::WAIT_REPLICAS).is_ok() && lock.library.is_none();
-        Price::of(if needs_replicas { &crowd } else { &plain }, lock)
+        Price::of(if needs_replicas { &load } else { &plain }, lock)
     }
 
     /// Measures a lock with the clients of a scenario. Their schedules and the scenario's faults play no part.
     ///
     /// Returns `None` if the lock cannot run them, or if they corrupt the data even without a fault.
     pub fn of(scenario: &Scenario, lock: &LockSpec) -> Option<Price> {
-        let mut crowd = Scenario { faults: Vec::new(), time_limit: None, ..scenario.clone() };
-        for client in &mut crowd.clients {
+        let mut load = Scenario { faults: Vec::new(), time_limit: None, ..scenario.clone() };
+        for client in &mut load.clients {
             client.starts = Time::START + FIRST_START;
             if std::mem::take(&mut client.every) > Span::ZERO {
                 client.runs = 1;
             }
         }
-        let history = run(&crowd, lock)?;
+        let history = run(&load, lock)?;
         let outcome = RunOutcome::as_written(&history, &locklab_checker::check(&history));
         if outcome.verdict().has_wrong_data() || outcome.undecided.is_some() {
             return None;
         }
         Some(Price {
-            servers: servers(&crowd, lock),
-            round_trips: round_trips(&crowd, lock)?,
+            servers: servers(&load, lock),
+            round_trips: round_trips(&load, lock)?,
             blocked_after_crash: match lock.guarantees.exclusion {
-                true => time_to_take_over(&run(&with_crashing_holder(&crowd), lock)?),
+                true => time_to_take_over(&run(&with_crashing_holder(&load), lock)?),
                 false => Some(Span::ZERO),
             },
-            longest_wait: longest_wait(&history, &crowd),
+            longest_wait: longest_wait(&history, &load),
             usage: Usage::of(&history),
         })
     }
 }
 
 /// Returns the longest time that one operation took, without its client's own work.
-fn longest_wait(history: &History, crowd: &Scenario) -> Span {
+fn longest_wait(history: &History, load: &Scenario) -> Span {
     let (mut starts, mut longest) = (BTreeMap::new(), Span::ZERO);
     for event in &history.events {
         match event.kind {
             EventKind::Client { client, event: ClientEvent::Started { .. } } => _ = starts.insert(client, event.at),
             EventKind::Client { client, event: ClientEvent::Finished { .. } } => {
                 let duration = starts.get(&client).map_or(Span::ZERO, |start| event.at.since(*start));
-                longest = longest.max(duration - work(crowd.settings_of(client)));
+                longest = longest.max(duration - work(load.settings_of(client)));
             }
             _ => {}
         }
@@ -142,10 +142,10 @@ fn run(scenario: &Scenario, lock: &LockSpec) -> Option<History> {
     Some(locklab_simulator::simulate_once(plan, Choices::defaults(), MAX_STEPS).ok()?.0.history)
 }
 
-/// Returns the crowd with `count` copies of its first client, each with one operation, on a uniform network.
-fn copies_of_first(crowd: &Scenario, count: u8) -> Scenario {
-    let mut scenario = crowd.clone();
-    let first = &crowd.clients[0];
+/// Returns the load with `count` copies of its first client, each with one operation, on a uniform network.
+fn copies_of_first(load: &Scenario, count: u8) -> Scenario {
+    let mut scenario = load.clone();
+    let first = &load.clients[0];
     let copy = |index| ClientSettings { name: format!("C{index}").into(), runs: 1, ..first.clone() };
     scenario.clients = (0..count).map(copy).collect();
     scenario.network.links.clear();
@@ -155,9 +155,9 @@ fn copies_of_first(crowd: &Scenario, count: u8) -> Scenario {
 
 /// Counts the round trips of one operation, as the time by which it gets longer with the latency. Its work cancels
 /// out. Replicas have no lag here, because that would hide the round trip of `WAIT`.
-fn round_trips(crowd: &Scenario, lock: &LockSpec) -> Option<u64> {
+fn round_trips(load: &Scenario, lock: &LockSpec) -> Option<u64> {
     let time_with = |round_trip: Span| {
-        let mut alone = copies_of_first(crowd, 1);
+        let mut alone = copies_of_first(load, 1);
         if let Some(Topology::Replicated { lags, .. }) = &mut alone.servers.topology {
             *lags = lags.iter().map(|_| Span::ZERO).collect();
         }
@@ -169,8 +169,8 @@ fn round_trips(crowd: &Scenario, lock: &LockSpec) -> Option<u64> {
 }
 
 /// Returns two clients, of which the first crashes as soon as it has the lock, while the second waits for it.
-fn with_crashing_holder(crowd: &Scenario) -> Scenario {
-    let mut scenario = copies_of_first(crowd, 2);
+fn with_crashing_holder(load: &Scenario) -> Scenario {
+    let mut scenario = copies_of_first(load, 2);
     let round_trip = Span(2 * scenario.network.default.latency_max.0).max(ROUND_TRIP);
     scenario.clients[1].starts += round_trip;
     scenario.clients[1].change_wait(None);

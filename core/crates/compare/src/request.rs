@@ -31,7 +31,7 @@ pub struct CompareRequest {
 /// The scenario of a comparison. Its own faults play no part.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ComparedWorkload {
-    /// The [`STANDARD_WORKLOAD`], without the model checker, and with the prices of a larger crowd.
+    /// The [`STANDARD_WORKLOAD`], without the model checker, and with the prices of a larger load.
     Standard {
         /// Another TTL.
         ttl: Option<Span>,
@@ -86,7 +86,7 @@ impl CompareRequest {
         }
     }
 
-    /// Returns the work of the standard crowd, unless the prices are for the file's own clients.
+    /// Returns the work of the standard load, unless the prices are for the file's own clients.
     pub(super) fn priced_work(&self) -> Option<Span> {
         match self.workload {
             ComparedWorkload::Standard { work, .. } => Some(work.unwrap_or(Price::WORK)),

@@ -11,7 +11,7 @@ use super::condition::Condition;
 use super::expected::Expected;
 use super::test_bed::TestBed;
 use super::test_run::TestRun;
-use super::workload::Staging;
+use super::workload::Preparation;
 
 /// Each kind of fault that a search injects, with the failure modes that it includes. A counterexample is listed under
 /// the first. A search has no operator, and no fault on several servers at once.
@@ -106,8 +106,8 @@ impl Attack {
         Some(size.map_or(options, |size| SearchOptions { durations: options.durations.with(class, size), ..options }))
     }
 
-    pub fn staging(self, scenario: &Scenario) -> Staging {
-        Staging::Search(match self {
+    pub fn preparation(self, scenario: &Scenario) -> Preparation {
+        Preparation::Search(match self {
             Attack::NoFault | Attack::LateStart => None,
             Attack::Own(_) => Some(Expected(scenario).timings()[0]),
             Attack::Any(_, modes) => Some(modes[0]),

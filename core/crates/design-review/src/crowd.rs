@@ -14,7 +14,7 @@ use locklab_simulator::planner::faults;
 /// The run that crashes, the two that make a lock count as left behind, and one more.
 const SCHEDULED_RUNS: u32 = 4;
 
-/// What happens to the file's clients.
+/// A *crowd* is a test with the file's own clients, however many they are, in place of a holder and a rival.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Crowd {
     /// They all make one request at the same time, and this one is just ahead. A lone client gets a twin.

@@ -21,7 +21,7 @@ use super::attack::Attack;
 use super::budget::Effort;
 use super::test_bed::TestBed;
 use super::test_case::Premise;
-use super::test_run::{Origin, TestRun, stagger};
+use super::test_run::{Origin, TestRun, start_gap};
 use super::workload::Workload;
 
 /// The states of one turn.
@@ -138,7 +138,7 @@ impl<'a> ModelCheck<'a> {
 
     fn start(self, workload: &'a Workload, mut options: SearchOptions) -> Option<WorkloadSearch<'a>> {
         let design = &self.test_bed.design;
-        let mut scenario = workload.staged(&design.lock, self.attack.staging(&design.scenario));
+        let mut scenario = workload.prepared(&design.lock, self.attack.preparation(&design.scenario));
         if self.lock.category == LockCategory::Unreliable {
             scenario = without_lock_servers(scenario);
         }
@@ -179,14 +179,14 @@ impl<'a> ModelCheck<'a> {
     ) -> Option<TestRun> {
         let design = &self.test_bed.design;
         let mut scenario = found.apply_to(searched.clone(), search.plan());
-        let is_next_run = workload.next_run.is_some_and(|next_run| stagger(&scenario) >= next_run);
+        let is_next_run = workload.next_run.is_some_and(|next_run| start_gap(&scenario) >= next_run);
         if is_next_run || !scenario.faults.iter().all(|fault| self.attack.allows(fault, &design.scenario)) {
             return None;
         }
         let until_violation = found.replay(search.plan()).events.last()?.at.since(Time::START);
         self.attack.end_faults(&mut scenario, until_violation, &design.scenario);
         let has_own_length = self.attack.condition().has_own_length(design);
-        let origin = Origin::of_workload(workload, self.attack.staging(&design.scenario), has_own_length);
+        let origin = Origin::of_workload(workload, self.attack.preparation(&design.scenario), has_own_length);
         let design = Design { lock: self.lock.clone(), ..design.clone() };
         let (test_run, _) = workload.run_to_end(&design, scenario, recorded_choices(found.choices.clone()), origin)?;
         // A stand-in fails by design, and is asked only about the data.

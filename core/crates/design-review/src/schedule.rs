@@ -24,7 +24,7 @@ const OFFSETS_PER_END: usize = 2;
 pub(super) struct Ticks {
     pub period: Span,
     /// In ascending order. There is at least one.
-    pub staggers: Vec<Span>,
+    pub start_gaps: Vec<Span>,
     /// The [`lags`] of their clocks.
     pub lags: [Span; 3],
     /// How far the earliest of those clocks is ahead.
@@ -49,10 +49,10 @@ impl Ticks {
         // A lone host gets a twin.
         offsets.extend(offsets.is_empty().then_some(0));
         let tested = offsets.iter().take(OFFSETS_PER_END).chain(offsets.iter().rev().take(OFFSETS_PER_END));
-        let staggers = tested.flat_map(|offset| [Some(*offset), (!is_same_run).then(|| period.0 - offset)]).flatten();
-        let staggers = Vec::from_iter(BTreeSet::from_iter(staggers.map(Span)));
+        let start_gaps = tested.flat_map(|offset| [Some(*offset), (!is_same_run).then(|| period.0 - offset)]).flatten();
+        let start_gaps = Vec::from_iter(BTreeSet::from_iter(start_gaps.map(Span)));
         let lead = Span(clock_offsets(test).into_iter().fold(0, i64::max).unsigned_abs());
-        Some(Ticks { period, staggers, lags: lags(test), lead })
+        Some(Ticks { period, start_gaps, lags: lags(test), lead })
     }
 
     /// Returns the most by which their clocks differ.

@@ -18,7 +18,7 @@ use super::finding::ConditionResult;
 use super::test_bed::TestBed;
 use super::test_run::with_own_retry;
 use super::test_run::{Origin, TestRun};
-use super::workload::{Staging, Variant, VariantRun, Workload};
+use super::workload::{Preparation, Variant, VariantRun, Workload};
 
 const PROMPT_RESTART: Span = Span::from_millis(1);
 
@@ -133,10 +133,10 @@ impl Sweep<'_> {
     fn run_variants(&mut self, variants: fn(&Workload) -> Vec<Variant>) -> Result<(), End> {
         let lock = &self.test_bed.design.lock;
         for workload in &self.test_bed.workloads {
-            for staging in variants(workload).into_iter().map(|variant| Staging::Runs(None, variant)) {
-                let scenario = workload.staged(lock, staging);
+            for preparation in variants(workload).into_iter().map(|variant| Preparation::Runs(None, variant)) {
+                let scenario = workload.prepared(lock, preparation);
                 let (outcome, history) = workload.run(&scenario, lock)?;
-                self.add(&outcome, &history, Origin::of_workload(workload, staging, false), &scenario, &[])?;
+                self.add(&outcome, &history, Origin::of_workload(workload, preparation, false), &scenario, &[])?;
             }
         }
         Ok(())
@@ -190,9 +190,12 @@ impl Sweep<'_> {
     /// If the faults delay the holder's update, that run is repeated with a rival that starts correspondingly later.
     fn inject_into(&mut self, run: &VariantRun, mut injections: Vec<Vec<Fault>>) -> Result<(), End> {
         let fault_free = &run.fault_free;
-        let staging = Staging::Runs(Some(fault_free.setup.failure_mode), run.variant);
-        let origin =
-            Origin::of_workload(run.workload, staging, self.finding.condition.has_own_length(&self.test_bed.design));
+        let preparation = Preparation::Runs(Some(fault_free.setup.failure_mode), run.variant);
+        let origin = Origin::of_workload(
+            run.workload,
+            preparation,
+            self.finding.condition.has_own_length(&self.test_bed.design),
+        );
         let clients = fault_free.scenario.clients.len();
         injections.retain(|faults| faults.iter().flat_map(Fault::clients).all(|id| usize::from(id.0) < clients));
         injections.iter_mut().for_each(|faults| run.workload.skip_old_ticks(faults));

@@ -115,8 +115,8 @@ impl TestBed {
     pub(super) fn time_between_ticks(&self) -> Option<Span> {
         let pairs = self.workloads.iter().filter(|workload| workload.rival().is_some());
         let ticks = pairs.map(|workload| workload.ticks.as_ref()).collect::<Option<Vec<_>>>()?;
-        let staggers = ticks.iter().flat_map(|it| it.staggers.iter().map(|stagger| *stagger - it.skew()));
-        Some(staggers.filter(|stagger| *stagger > self.longest_hold).min()? - self.longest_hold)
+        let start_gaps = ticks.iter().flat_map(|it| it.start_gaps.iter().map(|start_gap| *start_gap - it.skew()));
+        Some(start_gaps.filter(|start_gap| *start_gap > self.longest_hold).min()? - self.longest_hold)
     }
 
     /// Says which sizes of a fault are tried, if it has a size.

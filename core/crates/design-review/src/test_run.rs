@@ -18,7 +18,7 @@ use locklab_sweep::{FAULTY_CLIENT, RunOutcome};
 use super::crowd::Crowd;
 use super::test_bed::TestBed;
 use super::test_case::{Premise, Rival, TestId};
-use super::workload::{Staging, Workload};
+use super::workload::{Preparation, Workload};
 
 /// The step limit of a repeated run.
 const MAX_STEPS: u64 = 20_000;
@@ -43,7 +43,7 @@ pub(super) enum Origin {
     Crowd(Crowd),
     Workload {
         id: TestId,
-        staging: Staging,
+        preparation: Preparation,
         premise: Option<Premise>,
         /// Whether the review has chosen how long the fault lasts, and may [shorten](crate::ending) it.
         has_own_length: bool,
@@ -51,8 +51,8 @@ pub(super) enum Origin {
 }
 
 impl Origin {
-    pub(super) fn of_workload(workload: &Workload, staging: Staging, has_own_length: bool) -> Origin {
-        Origin::Workload { id: workload.id, staging, premise: workload.premise, has_own_length }
+    pub(super) fn of_workload(workload: &Workload, preparation: Preparation, has_own_length: bool) -> Origin {
+        Origin::Workload { id: workload.id, preparation, premise: workload.premise, has_own_length }
     }
 
     /// Returns what a run assumes beyond the file.
@@ -155,7 +155,9 @@ impl TestBed {
                 self.run_file(Scenario { faults, ..design.scenario.clone() }).ok()
             }
             Origin::Crowd(crowd) => self.run_crowd(crowd, crowd.scenario(design)).ok(),
-            Origin::Workload { staging, .. } => self.repeat_in(self.workload_of(test_run.origin)?, staging, test_run),
+            Origin::Workload { preparation, .. } => {
+                self.repeat_in(self.workload_of(test_run.origin)?, preparation, test_run)
+            }
         }
     }
 
@@ -198,11 +200,11 @@ impl TestBed {
     fn repeat_in(
         &self,
         workload: &Workload,
-        staging: Staging,
+        preparation: Preparation,
         test_run: &TestRun,
     ) -> Option<(TestRun, CheckedSimulation)> {
         let (old, lock) = (&test_run.scenario, &self.design.lock);
-        let mut scenario = workload.without_persistence(workload.staged(lock, staging));
+        let mut scenario = workload.without_persistence(workload.prepared(lock, preparation));
         let requests = workload.hosts.others_in(old);
         scenario.clients.truncate(requests);
         scenario.clients.iter_mut().zip(&old.clients).for_each(|(client, old)| client.starts = old.starts);
@@ -214,7 +216,7 @@ impl TestBed {
         }
         follow_steps(old, &mut scenario);
         scenario.liveness_timeout = scenario.liveness_timeout.max(old.liveness_timeout);
-        let scenario = Some(scenario).filter(|it| workload.next_run.is_none_or(|next_run| stagger(it) < next_run))?;
+        let scenario = Some(scenario).filter(|it| workload.next_run.is_none_or(|next_run| start_gap(it) < next_run))?;
         workload.run_to_end(&self.design, scenario, test_run.choices.clone(), test_run.origin)
     }
 
@@ -280,7 +282,7 @@ pub(super) fn with_own_retry(design: &Design, scenario: &Scenario, outcome: &Run
 }
 
 /// Returns the time from the first client's start to the last one's.
-pub(super) fn stagger(scenario: &Scenario) -> Span {
+pub(super) fn start_gap(scenario: &Scenario) -> Span {
     let starts = || scenario.clients.iter().map(|client| client.starts);
     starts().max().zip(starts().min()).map_or(Span::ZERO, |(last, first)| last.since(first))
 }

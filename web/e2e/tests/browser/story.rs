@@ -67,7 +67,7 @@ fn the_story_opens_on_the_failure_without_the_module() -> anyhow::Result<()> {
         for size in [Size::Desktop, Size::Phone] {
             page.browser().emulate(Appearance { size, ..Appearance::default() }).await?;
             open_story(page, "story.html").await?;
-            assert!(is_on_screen(page, ".premise").await? && is_on_screen(page, "story-opening").await?, "{size:?}");
+            assert!(is_on_screen(page, ".situation").await? && is_on_screen(page, "story-opening").await?, "{size:?}");
             page.element("story-opening:defined:not(.is-playing, :has(.later))").await?;
             assert!(picture(page, "story-opening").await?.contains(OVERSOLD));
             let offsets = knob_offsets(page).await?;

@@ -50,14 +50,14 @@ fn question(number: usize, slides: &[Slide], deck: &Deck, language: Language) ->
     let code = slides[0].listing.as_ref().map(|code| listing(code.in_language(language)));
     let heading = slides[0].action.as_ref().map(|name| inline(name.in_language(language)));
     let Some(asked) = slides.iter().position(|slide| slide.kind == SlideKind::Question) else {
-        let premises = slides[0].premises();
+        let lead_up = slides[0].lead_up();
         return html! {
             <section>
                 if heading.is_some() { <h3>{ heading }</h3> }
                 { for slides.iter().take_while(|slide| slide.position == Position::Start).map(text) }
                 { code }
-                { for premises.iter().map(text) }
-                { picture(&premises, format!("question-{number}-"), language) }
+                { for lead_up.iter().map(text) }
+                { picture(&lead_up, format!("question-{number}-"), language) }
                 <p class="prediction">{ format!("{number}. ") }{ messages(language).predict_run }</p>
             </section>
         };

@@ -24,10 +24,10 @@ pub fn view(story: &Story, language: Language) -> Html {
     let placement = Placement { prefix: "opening".into(), until: opening_axis_end(&slides), language };
     html! {
         <>
-            <div class="premise">
+            <div class="situation">
                 <h1>{ &story.title }</h1>
                 { prose_about(&story.introduction, &CLIENTS) }
-                { prose_about(&story.premise, &CLIENTS) }
+                { prose_about(&story.situation, &CLIENTS) }
             </div>
             <story-opening>
                 { figure(&frames, &placement) }

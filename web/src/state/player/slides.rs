@@ -109,7 +109,7 @@ impl Slide {
 
     /// Tells this slide's run as far as a prediction needs it: until its last fault begins, or else its first moment.
     /// The last picture goes on until just before the next moment.
-    pub fn premises(&self) -> Vec<Slide> {
+    pub fn lead_up(&self) -> Vec<Slide> {
         let (loaded, run) = (&self.loaded, self.loaded.shown());
         let is_fault = |event: &u32| match run.scene.owners[*event as usize] {
             Element::Mark(index) => {

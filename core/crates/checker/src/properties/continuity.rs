@@ -20,7 +20,7 @@ use crate::{Property, Violation};
 /// Exercised once a lease ends during a critical section.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct ContinuityMonitor {
-    lapses: Vec<Lapse>,
+    lapses: Vec<EndedLease>,
     exercised: bool,
     lease_recreations: u32,
     evidence: ViolationLog,
@@ -28,7 +28,7 @@ pub struct ContinuityMonitor {
 
 /// A lease that ended while its holder was in the critical section.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct Lapse {
+struct EndedLease {
     client: ClientId,
     lock: LockId,
     grant: GrantId,
@@ -37,7 +37,7 @@ struct Lapse {
     granted_to_other: bool,
 }
 
-impl Lapse {
+impl EndedLease {
     /// Returns whether a new lease at `now` would follow a gap, instead of directly replacing the old lease.
     fn is_gap(&self, now: Time) -> bool {
         self.granted_to_other || now > self.at
@@ -54,7 +54,7 @@ impl ContinuityMonitor {
         let Some(client) = state.leases.find(lock, grant).map(|lease| lease.holder) else { return };
         if state.section(client, lock).is_some() {
             self.exercised = true;
-            self.lapses.push(Lapse { client, lock, grant, at, granted_to_other: false });
+            self.lapses.push(EndedLease { client, lock, grant, at, granted_to_other: false });
         }
     }
 

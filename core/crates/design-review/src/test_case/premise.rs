@@ -1,11 +1,13 @@
-//! What a test assumes of the user's system, although the file's own clients suggest otherwise.
+//! What a test assumes of the user's system.
 
 use locklab_history::{CellId, Rejects, ResourceKind};
 use locklab_scenario::{Placeholder, Scenario};
 
 use super::rival::{Pairing, Rival, has_one_operation, names_client};
 
-/// A failure in a test with a premise is real only if that can happen, so it gives a proviso, and no verdict.
+/// A *premise* is something that a test assumes can happen, although the file's own clients suggest otherwise.
+///
+/// A failure in such a test is real only if it can, so it gives a proviso ("Safe if"), and no verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Premise {
     /// An operation for which the file has one request comes twice.

@@ -29,7 +29,7 @@ impl Workload {
     pub(super) fn scenario_for(&self, lock: &LockSpec, mode: Option<FailureMode>, variant: Variant) -> Scenario {
         let mut scenario = self.scenario.clone();
         let first_start = mode.map_or(FIRST_START, |mode| self.first_start(mode));
-        set_starts(&mut scenario, first_start, variant.stagger);
+        set_starts(&mut scenario, first_start, variant.start_gap);
         // Without latency or a fault, no rival could come between two steps that have no work between them.
         if mode.is_none() && scenario.network.default.latency == Span::ZERO {
             scenario.network.set_latency(ASSUMED_LATENCY);
@@ -39,7 +39,7 @@ impl Workload {
         if self.is_persistent {
             make_rivals_persistent(&mut scenario);
         }
-        if let (Topology::Independent { nodes }, Span::ZERO) = (scenario.topology_for(lock), variant.stagger) {
+        if let (Topology::Independent { nodes }, Span::ZERO) = (scenario.topology_for(lock), variant.start_gap) {
             split_vote(&mut scenario, nodes);
         }
         self.set_limits(&mut scenario, lock, mode, variant);
@@ -52,16 +52,16 @@ impl Workload {
         scenario: &mut Scenario,
         lock: &LockSpec,
         mode: Option<FailureMode>,
-        Variant { stagger, is_queued, .. }: Variant,
+        Variant { start_gap, is_queued, .. }: Variant,
         start: Time,
     ) {
         // It takes the lock after the holder's late release has deleted the rival's key, or it wins a quorum after the
         // holder and the rival have split the nodes between them.
         let is_late_release = mode == Some(FailureMode::DelayRelease);
         let is_quorum = matches!(scenario.topology_for(lock), Topology::Independent { nodes: 2.. });
-        let starts_together = stagger == Span::ZERO && (is_quorum || mode.is_none());
+        let starts_together = start_gap == Span::ZERO && (is_quorum || mode.is_none());
         if starts_together || is_late_release {
-            let starts = start + if self.ticks.is_some() { stagger } else { self.late_stagger() };
+            let starts = start + if self.ticks.is_some() { start_gap } else { self.late_start_gap() };
             scenario.clients.extend(self.third.clone().map(|third| ClientSettings { starts, ..third }));
             make_room_for_third(scenario);
         }
@@ -85,7 +85,7 @@ impl Workload {
         if self.purpose.is_comparison() && matches!(mode, Some(FailureMode::Partition | FailureMode::PartitionSilent)) {
             scenario.liveness_timeout = scenario.liveness_timeout.map(|it| it + LASTING.of(self.timing.ttl));
         }
-        let until_tick = if self.ticks.is_some() { variant.stagger } else { Span::ZERO };
+        let until_tick = if self.ticks.is_some() { variant.start_gap } else { Span::ZERO };
         scenario.time_limit = Some(Time::START + until_tick + self.time_limit());
     }
 
@@ -97,7 +97,7 @@ impl Workload {
     /// Returns a request that has the lock when the holder comes at `start`, until just before the holder first renews
     /// the lease with which it waits.
     fn earlier_request(&self, start: Time) -> Option<ClientSettings> {
-        let (third, longest) = (self.third.clone()?, self.waiter_renewal? - self.soon().stagger);
+        let (third, longest) = (self.third.clone()?, self.waiter_renewal? - self.soon().start_gap);
         let share = Fraction::new(longest.as_millis(), work_time(&third).max(longest).as_millis().max(1));
         let faster = |step: &ClientStep| step.retimed(|span| share.of(span));
         let starts = Time::START + (start.since(Time::START) - HEAD_START);
@@ -105,8 +105,8 @@ impl Workload {
     }
 }
 
-/// Lets the holder begin to use the lock at `first_start`, and the rival start `stagger` later.
-fn set_starts(scenario: &mut Scenario, first_start: Span, stagger: Span) {
+/// Lets the holder begin to use the lock at `first_start`, and the rival start `start_gap` later.
+fn set_starts(scenario: &mut Scenario, first_start: Span, start_gap: Span) {
     let start = Time::START + first_start;
     // In a failover run, the holder connects at the usual time and then idles, so its master may be replaced first.
     if first_start > FIRST_START {
@@ -118,7 +118,7 @@ fn set_starts(scenario: &mut Scenario, first_start: Span, stagger: Span) {
         }
     }
     if let Some(rival) = scenario.clients.get_mut(usize::from(HEALTHY_CLIENT.0)) {
-        rival.starts = start + stagger;
+        rival.starts = start + start_gap;
     }
 }
 

@@ -32,7 +32,7 @@ impl Workload {
             scenario.clients.extend(self.third.clone());
         }
         if let Some((ticks, rival)) = self.ticks.as_ref().zip(scenario.clients.get_mut(usize::from(HEALTHY_CLIENT.0))) {
-            rival.starts += ticks.staggers[0];
+            rival.starts += ticks.start_gaps[0];
         }
         self.add_lags(&mut scenario);
         let waits = scenario.clients.iter().filter_map(|client| client.wait).filter(|wait| *wait > Span::ZERO);

@@ -34,7 +34,7 @@ pub(super) struct Workload {
     pub premise: Option<Premise>,
     /// See [`TestCase::is_mirrored`].
     pub is_mirrored: bool,
-    /// The scenario without faults. [`Workload::staged`] adds start times and timeouts.
+    /// The scenario without faults. [`Workload::prepared`] adds start times and timeouts.
     pub scenario: Scenario,
     pub third: Option<ClientSettings>,
     pub hosts: Hosts,
@@ -44,7 +44,7 @@ pub(super) struct Workload {
     /// Whether the rival tries again where the file's client would give up. It then stands for every later request, and
     /// [gives way](crate::fidelity) to one of those if its run fails.
     pub is_persistent: bool,
-    /// The stagger from which the rival would be the job's next run: one period or, without a schedule, the minimum
+    /// The start gap from which the rival would be the job's next run: one period or, without a schedule, the minimum
     /// hold.
     pub next_run: Option<Span>,
     /// Whether the lock is kept to turn repeats away, so that a later rival would not be a test of the same run.
@@ -72,7 +72,7 @@ pub(super) struct Workload {
 
 /// How a workload is prepared for the faults of a failure mode, or for none.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Staging {
+pub(super) enum Preparation {
     /// For ordinary runs.
     Runs(Option<FailureMode>, Variant),
     /// For the model checker.
@@ -165,10 +165,10 @@ impl Workload {
     }
 
     /// Returns the scenario without faults.
-    pub fn staged(&self, lock: &LockSpec, staging: Staging) -> Scenario {
-        match staging {
-            Staging::Runs(mode, variant) => self.scenario_for(lock, mode, variant),
-            Staging::Search(mode) => self.search_scenario(lock, mode),
+    pub fn prepared(&self, lock: &LockSpec, preparation: Preparation) -> Scenario {
+        match preparation {
+            Preparation::Runs(mode, variant) => self.scenario_for(lock, mode, variant),
+            Preparation::Search(mode) => self.search_scenario(lock, mode),
         }
     }
 

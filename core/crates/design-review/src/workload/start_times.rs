@@ -24,7 +24,7 @@ const SOON: Fraction = Fraction::new(1, 30);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Variant {
     /// The time from the holder's start to the rival's.
-    pub stagger: Span,
+    pub start_gap: Span,
     /// A request timeout for clients that have none.
     pub timeout: Option<Span>,
     /// Whether the holder first waits behind an earlier request. A session that began with that wait has less time left.
@@ -36,36 +36,37 @@ impl Workload {
     pub fn variants(&self, lock: &LockSpec, failure_mode: FailureMode) -> Vec<Variant> {
         let soon = self.soon();
         let timeout = self.timeout_under(failure_mode);
-        // Clients that start together (a zero stagger) can split the nodes of a quorum lock between them. The holder
+        // Clients that start together (a zero start gap) can split the nodes of a quorum lock between them. The holder
         // then has a bare majority, which a fault on a single server can take away.
         let is_quorum = matches!(self.scenario.topology_for(lock), Topology::Independent { nodes: 2.. });
         // At a common tick, the holder is just ahead.
-        let at_ticks = self.ticks.iter().flat_map(|it| &it.staggers).map(|it| ROUND_TRIP.min(soon.stagger).max(*it));
-        let mut staggers = match self.id.pairing.rival {
+        let at_ticks =
+            self.ticks.iter().flat_map(|it| &it.start_gaps).map(|it| ROUND_TRIP.min(soon.start_gap).max(*it));
+        let mut start_gaps = match self.id.pairing.rival {
             _ if self.ticks.is_some() => at_ticks.collect(),
-            Rival::Nobody | Rival::Faster => vec![soon.stagger],
-            _ if failure_mode == FailureMode::DelayRelease => vec![soon.stagger],
-            _ if is_quorum && failure_mode.changes_server() => vec![soon.stagger, self.late_stagger(), Span::ZERO],
-            _ => vec![soon.stagger, self.late_stagger()],
+            Rival::Nobody | Rival::Faster => vec![soon.start_gap],
+            _ if failure_mode == FailureMode::DelayRelease => vec![soon.start_gap],
+            _ if is_quorum && failure_mode.changes_server() => vec![soon.start_gap, self.late_start_gap(), Span::ZERO],
+            _ => vec![soon.start_gap, self.late_start_gap()],
         };
-        staggers.dedup();
+        start_gaps.dedup();
         // A lease that begins with the wait has less time left if the holder has had to wait.
         let is_partition = matches!(failure_mode, FailureMode::Partition | FailureMode::PartitionSilent);
         let can_queue = self.waiter_renewal.is_some() && self.third.is_some() && self.ticks.is_none();
         let queued = (is_partition && can_queue).then_some(Variant { is_queued: true, timeout, ..soon });
-        staggers.into_iter().map(|stagger| Variant { stagger, timeout, ..soon }).chain(queued).collect()
+        start_gaps.into_iter().map(|start_gap| Variant { start_gap, timeout, ..soon }).chain(queued).collect()
     }
 
     /// Returns the variants of the runs without faults.
     pub fn fault_free_variants(&self) -> Vec<Variant> {
-        let mut staggers = vec![self.soon().stagger];
+        let mut start_gaps = vec![self.soon().start_gap];
         if let Some(ticks) = &self.ticks {
-            staggers.clone_from(&ticks.staggers);
+            start_gaps.clone_from(&ticks.start_gaps);
         } else if self.rival().is_some() {
-            staggers.extend([self.late_stagger(), Span::ZERO]);
-            staggers.extend(self.next_run.map(|next| next - HEAD_START).filter(|last| *last < self.timing.ttl));
+            start_gaps.extend([self.late_start_gap(), Span::ZERO]);
+            start_gaps.extend(self.next_run.map(|next| next - HEAD_START).filter(|last| *last < self.timing.ttl));
         }
-        staggers.into_iter().map(|stagger| Variant { stagger, ..self.soon() }).collect()
+        start_gaps.into_iter().map(|start_gap| Variant { start_gap, ..self.soon() }).collect()
     }
 
     /// Returns the variants in which the rival is late for a scheduled run: it comes just before the holder's update,
@@ -73,23 +74,23 @@ impl Workload {
     pub fn late_variants(&self) -> Vec<Variant> {
         let Some(Ticks { period, .. }) = self.ticks else { return Vec::new() };
         let after_lease = self.skew() + self.holder_update + self.timing.ttl + Span::from_secs(1);
-        let staggers = [after_lease.min(period - self.skew() - HEAD_START), self.late_stagger()];
-        Vec::from(staggers.map(|stagger| Variant { stagger, ..self.soon() }))
+        let start_gaps = [after_lease.min(period - self.skew() - HEAD_START), self.late_start_gap()];
+        Vec::from(start_gaps.map(|start_gap| Variant { start_gap, ..self.soon() }))
     }
 
     /// Returns the variant in which the rival starts just after the holder.
     pub(super) fn soon(&self) -> Variant {
         let work = work_time(&self.scenario.clients[usize::from(FAULTY_CLIENT.0)]);
-        Variant { stagger: SOON.of(self.timing.ttl).min(Span(work.0 / 2)), timeout: None, is_queued: false }
+        Variant { start_gap: SOON.of(self.timing.ttl).min(Span(work.0 / 2)), timeout: None, is_queued: false }
     }
 
-    /// Returns the stagger at which the rival reads just before the holder's update.
-    pub(super) fn late_stagger(&self) -> Span {
-        self.stagger_before(self.holder_update)
+    /// Returns the start gap at which the rival reads just before the holder's update.
+    pub(super) fn late_start_gap(&self) -> Span {
+        self.start_gap_before(self.holder_update)
     }
 
-    /// Returns the stagger at which the rival reads just before `event`, a time since the holder's start.
-    pub(super) fn stagger_before(&self, event: Span) -> Span {
+    /// Returns the start gap at which the rival reads just before `event`, a time since the holder's start.
+    pub(super) fn start_gap_before(&self, event: Span) -> Span {
         event - self.rival_read - HEAD_START
     }
 
@@ -105,8 +106,8 @@ impl Workload {
 
     /// Returns the length of a fault that holds the holder up until the rival's tick in `variant` has begun.
     pub fn until_tick(&self, variant: Variant) -> Option<Span> {
-        let is_later = self.ticks.is_some() && variant.stagger > self.holder_update;
-        is_later.then(|| variant.stagger + self.skew() + self.soon().stagger)
+        let is_later = self.ticks.is_some() && variant.start_gap > self.holder_update;
+        is_later.then(|| variant.start_gap + self.skew() + self.soon().start_gap)
     }
 
     /// Lets each client start by its own clock.

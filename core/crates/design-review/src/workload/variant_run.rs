@@ -56,15 +56,15 @@ impl VariantRun<'_> {
         let is_release = failure_mode == FailureMode::DelayRelease;
         let moment = if is_release { run.last_release? } else { run.last_update? };
         let start = Time::START + first_start;
-        let stagger = workload.stagger_before(moment.since(start));
+        let start_gap = workload.start_gap_before(moment.since(start));
         let is_first_variant = *variant == workload.variants(lock, failure_mode)[0];
         // Skip the extra run if it would show nothing new: the first variant stands for all of them, the data is
-        // already corrupted, or the variant with `late_stagger` starts the rival at least this late.
-        if !is_first_variant || run.is_corrupted() || stagger <= workload.late_stagger() {
+        // already corrupted, or the variant with `late_start_gap` starts the rival at least this late.
+        if !is_first_variant || run.is_corrupted() || start_gap <= workload.late_start_gap() {
             return None;
         }
         let mut scenario = fault_free.scenario.clone();
-        scenario.clients[usize::from(HEALTHY_CLIENT.0)].starts = start + stagger;
+        scenario.clients[usize::from(HEALTHY_CLIENT.0)].starts = start + start_gap;
         if is_release {
             scenario.clients[THIRD_CLIENT].starts = moment + HEAD_START;
         }

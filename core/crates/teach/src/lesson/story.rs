@@ -20,7 +20,7 @@ pub struct Story {
     /// The run that the article opens on.
     pub opening: RunSpec,
     /// The paragraph after that run's command, which sets it up.
-    pub premise: String,
+    pub situation: String,
     /// The other paragraphs before the first part.
     pub preface: String,
     /// The source of each part, as a [lesson](super::Lesson) that contains the scenarios which it runs.
@@ -39,7 +39,7 @@ impl Story {
         let no_opening = || LessonError::new(1, tr!("expected a title and a `> summary`"));
         let Some([title, summary, rest @ ..]) = sections.next() else { return Err(no_opening()) };
         let before_run = rest.iter().take_while(|block| block.kind != BlockKind::Run).count();
-        let (introduction, [run, premise, preface @ ..]) = rest.split_at(before_run) else {
+        let (introduction, [run, situation, preface @ ..]) = rest.split_at(before_run) else {
             return Err(expected_command(summary.last_line()));
         };
         Ok(Story {
@@ -47,7 +47,7 @@ impl Story {
             summary: summary.quote().ok_or_else(no_opening)?,
             introduction: join(introduction.iter()),
             opening: Scenarios::extract(&mut scenarios.clone())?.parse_command(run.code(), run.line + 1)?,
-            premise: premise.source.to_owned(),
+            situation: situation.source.to_owned(),
             preface: join(preface.iter()),
             parts: sections.map(|part| join(part.iter().chain(scenarios.iter().filter(|it| runs(part, it))))).collect(),
         })
