@@ -16,7 +16,7 @@ use std::process::ExitCode;
 
 locklab_core::translations!();
 
-/// Simulations make many small, short-lived allocations. mimalloc reduces their run time by about 10%.
+/// Simulations make many small, short-lived allocations, which mimalloc serves faster than the system does.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -122,7 +122,7 @@ fn live(shell: &Shell) -> anyhow::Result<()> {
     let _path = shell.push_env("PATH", env::join_paths(folders)?);
     // Unit tests that need a server are marked `#[ignore]`.
     optimized(shell).args(["--lib", "--", "--ignored"]).run()?;
-    // These tests spend about half of their time waiting for real timers.
+    // These tests often wait for real timers.
     let threads = (thread::available_parallelism()?.get() + 1).to_string();
     Ok(optimized(shell).args(["--test", "live", "--", "--test-threads", &threads]).run()?)
 }

@@ -8,7 +8,7 @@ use tokio::runtime::{Builder, Runtime};
 use crate::appearance::Appearance;
 use crate::browser::Browser;
 
-/// Chromium optimizes the module anew for each test. With inlining, that takes a third of a short test's CPU time.
+/// Chromium optimizes the module anew for each test, and inlining makes that slow.
 const CHEAP_COMPILATION: &str = "--js-flags=--no-wasm-inlining";
 
 /// Owns the connections to the browsers. Dropping a browser blocks on its connection, so this needs a worker thread.

@@ -17,7 +17,7 @@ use super::request::{MIN_TOKEN_BYTES, Request};
 use super::store::Store;
 use super::syntax::Verb;
 
-/// How far a real expiry can be from the model's. Errors of up to 7 ms were measured on a busy Redis 7.0.
+/// How far a real expiry can be from the model's, with room for a busy server.
 pub(super) const EXPIRY_ERROR: Span = Span::from_millis(10);
 
 /// A holder that replaces its value with one of these, such as a count of no holders, frees the entry.

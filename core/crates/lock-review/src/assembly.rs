@@ -1,7 +1,6 @@
 //! Assembles the report from the runs of a finished review.
 //!
-//! An [`Entry`] is a trial with its runs. The *fault-free runs* is the
-//! first three trials, which have no fault.
+//! An [`Entry`] is a trial with its runs. The first three trials have no fault.
 
 use std::collections::BTreeSet;
 
@@ -114,7 +113,7 @@ fn inconclusive_trials(review: &Review) -> TrialReasons<'_> {
     for entry in &review.entries {
         let is_unexplained = entry.causes().any(|cause| cause.kind == CauseKind::Unexplained);
         let reason = match entry.runs.first() {
-            // A trial that `--faults` does not select matters only if there are no fault-free runs to plan the others from.
+            // A trial that `--faults` does not select matters only if the others could not be planned.
             Some(Err(TrialError::Inconclusive(reason))) if entry.is_selected || lacks_fault_free_runs => reason.clone(),
             // A trial that does not apply to the lock matters only if the review has nothing else to go on.
             Some(Err(TrialError::NotTried(reason))) if lacks_fault_free_runs || nothing_checked => reason.clone(),

@@ -127,7 +127,7 @@ impl ReviewJob {
         tasks
     }
 
-    /// Plans more trials: the sweep after the fault-free runs, and later the follow-ups. Planning the sweep sets `profile`.
+    /// Plans more trials: the sweep after the fault-free runs, which sets `profile`, and later the follow-ups.
     fn plan(&mut self) {
         let has_new_trials = self.review.next_to_follow_up < self.review.entries.len();
         let needs_follow_ups = self.review.extent > ReviewExtent::Sweep && has_new_trials;

@@ -1,12 +1,12 @@
 //! Reviews one lock against the [contract](locklab_explain::Rule), and reports each mistake once. See `docs/review.md`.
 //!
-//! A *trial* is one test case, in which client A takes the lock and client B usually waits for it. The *fault-free runs*
-//! trials have no fault and show which commands the lock sends. Each of those commands is a *point*, and the *sweep*
-//! has one trial for each point and fault, such as "the reply to A's acquire is lost". A *variation* repeats a trial
-//! with other clients, or with other timing.
+//! A *trial* is one test case, in which client A takes the lock and client B usually waits for it. The first trials
+//! have no fault, and show which commands the lock sends. Each of those commands is a *point*, and the *sweep* has one
+//! trial for each point and fault, such as "the reply to A's acquire is lost". A *variation* repeats a trial with other
+//! clients, or with other timing.
 //!
 //! ```text
-//! fault-free runs --> points --> one trial per point and fault --> variations --> findings --> verified fixes
+//! no fault --> points --> one trial per point and fault --> variations --> findings --> verified fixes
 //!                ^                    |                         |
 //!                +--- commands that these trials reveal --------+
 //! ```

@@ -100,7 +100,7 @@ pub enum Inapplicable {
     SingleServer,
     /// The lock has no ownership check.
     NoOwnershipCheck,
-    /// The fault-free run run has no event at which to inject the fault.
+    /// The fault-free run has no event at which to inject the fault.
     NoInjectionPoint,
     /// One server's clock decides when a lease expires, so a jump on most servers is the same as a jump on one.
     SameAsOneClock,

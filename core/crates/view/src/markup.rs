@@ -25,7 +25,7 @@ impl Markup {
         self.open.push(name);
     }
 
-    /// Opens a `<g>` that is merged into its child if it has only one. This roughly halves the size of the DOM.
+    /// Opens a `<g>` that is merged into its child if it has only one. This keeps the DOM small.
     pub fn open_collapsible(&mut self, attributes: &[(&'static str, &dyn Display)]) {
         self.flush_pending();
         self.pending = Some(PendingGroup { attributes: owned(attributes), child: None });

@@ -14,7 +14,7 @@ fn picture(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../docs/pictures/{name}.webp"))
 }
 
-/// Saves the viewport as WebP, which is about a third of the size of PNG.
+/// Saves the viewport as WebP, which is smaller than PNG.
 async fn save(page: &Page<'_>, name: &str) -> anyhow::Result<()> {
     Ok(fs::write(picture(name), screenshot(page, json!({ "format": "webp", "quality": 88 })).await?)?)
 }

@@ -38,8 +38,8 @@ const ORDER: Span = Span::from_secs(3);
 /// The lock on which the page opens: the one that most articles end with.
 const FIRST_LOCK: &str = "v4";
 
-/// The *showcase* is the example on the front page: one sale under one fault, as a large picture with one lock, and as a
-/// ladder with a row for each lock.
+/// The *showcase* is the example on the front page: one sale under one fault, as a large picture with one lock, and as
+/// a ladder with a row for each lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Showcase {
     /// What goes wrong.

@@ -13,7 +13,7 @@ use crate::alone::renewal_period;
 /// The time between a waiting client's polls in a search with a fault, as a part of the TTL or of its wait.
 const SEARCH_RETRY: Fraction = Fraction::new(2, 3);
 
-/// The latency, in TTLs, that a search leaves out. It tries every order of events anyway, in a quarter of the states.
+/// The latency, in TTLs, that a search leaves out. It tries every order of events anyway, in fewer states.
 const NEGLIGIBLE_LATENCY: Fraction = Fraction::new(1, 100);
 
 impl Workload {

@@ -66,7 +66,7 @@ impl SearchLane {
 
     /// Returns the approximate memory use in bytes.
     pub(super) fn bytes(&self) -> usize {
-        /// The unshared size of a world, rounded up from 7,100 bytes measured with two clients and one Redis.
+        /// An estimate of the unshared size of a world with two clients and one Redis.
         const WORLD_BYTES: usize = 8 * 1_024;
         /// Includes the B-tree overhead.
         const CACHE_ENTRY_BYTES: usize = 16;

@@ -45,7 +45,7 @@ pub enum Arrivals {
 pub enum Reductions {
     /// Applies all reductions.
     On,
-    /// Applies none. Several times slower, and used to test the reductions.
+    /// Applies none. Slower, and used to test the reductions.
     Off,
 }
 
