@@ -137,7 +137,7 @@ pub(super) fn reason_against_first(review: &Review) -> Option<Text> {
             "The remedy is also worse in one way, so the choice is yours: {clause}.",
             clause = default.loss.as_ref()?
         ),
-        None => tr!("The design works, and the remedy has a price, so the choice is yours."),
+        None => tr!("The design works, and the remedy has a drawback, so the choice is yours."),
     })
 }
 

@@ -92,7 +92,7 @@ impl Row {
     pub fn describe(&self, name: impl Fn(Cause) -> String) -> [Text; 2] {
         let together = |changes: &[Change]| {
             let titles = changes.iter().map(|change| match change.caveat.is_some_and(|it| it.is_drawback()) {
-                true => tr!("{change} (*price*)", change = change.title),
+                true => tr!("{change} (*drawback*)", change = change.title),
                 false => change.title.text(),
             });
             titles.reduce(|left, right| tr!("{left} + {right}", left, right)).unwrap_or_default()
