@@ -1,7 +1,7 @@
 //! Rejects files that import each other in a circle, which can only be read and changed together.
 //!
-//! A module and those inside it are one unit: it declares them, and they use what it defines or re-exports. So an import
-//! counts only if neither file's module contains the other's. Nor does one in the tests of a file.
+//! A module and those inside it are one unit: it declares them, and they use what it defines or re-exports. So an
+//! import counts only if neither file's module contains the other's. Nor does one in the tests of a file.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 

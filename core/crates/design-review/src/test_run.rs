@@ -105,7 +105,8 @@ impl TestRun {
         }
     }
 
-    /// Returns the name in `file` of a cell that one of the test run's clients uses. A rival has other cells in its place.
+    /// Returns the name in `file` of a cell that one of the test run's clients uses. A rival has other cells in its
+    /// place.
     pub(super) fn cell_in_file(&self, file: &Scenario, client: &str, cell: &str) -> Option<String> {
         self.rival()?;
         let index = self.scenario.clients.iter().position(|it| *it.name == *client)?;
@@ -139,8 +140,8 @@ impl TestBed {
         Ok((TestRun { scenario, choices, outcome, origin: Origin::Crowd(crowd) }, run))
     }
 
-    /// Repeats another design's test run, with the same rival, start times and faults. Returns `None` if this design has
-    /// no such rival or server, or if the run does not end.
+    /// Repeats another design's test run, with the same rival, start times and faults. Returns `None` if this design
+    /// has no such rival or server, or if the run does not end.
     pub(super) fn repeat(&self, test_run: &TestRun) -> Option<TestRun> {
         Some(self.repeat_with_run(test_run)?.0)
     }

@@ -94,8 +94,8 @@ impl<'h> Requests<'h> {
         self.by_id.get(&(client, id))?.iter().map(|index| self.all[*index].sent).rfind(|sent| *sent < end)
     }
 
-    /// Returns the event of the last command that `node` has executed at the instant of `event`, and before it. Requests
-    /// to the data do not count, and an operator's command hides those before it.
+    /// Returns the event of the last command that `node` has executed at the instant of `event`, and before it.
+    /// Requests to the data do not count, and an operator's command hides those before it.
     pub fn just_executed_on(&self, node: NodeId, event: usize) -> Option<usize> {
         let last = self.instant_before(event).find(|(position, kind)| {
             let is_for_data = self.at(*position).is_some_and(|it| it.access.is_some());

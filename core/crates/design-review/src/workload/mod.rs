@@ -1,7 +1,7 @@
 //! Gives a [`TestCase`] the start times and timeouts of the runs into which a design review injects its faults.
 //!
-//! A workload has a holder, which suffers the faults, and usually a rival. This file measures them. `start_times` chooses
-//! the [`Variant`]s, and `limits` the timeouts. From those, `for_runs` and `for_search` make the scenarios.
+//! A workload has a holder, which suffers the faults, and usually a rival. This file measures them. `start_times`
+//! chooses the [`Variant`]s, and `limits` the timeouts. From those, `for_runs` and `for_search` make the scenarios.
 
 mod for_runs;
 mod for_search;

@@ -27,7 +27,8 @@ pub(crate) struct Variant {
     pub start_gap: Span,
     /// A request timeout for clients that have none.
     pub timeout: Option<Span>,
-    /// Whether the holder first waits behind an earlier request. A session that began with that wait has less time left.
+    /// Whether the holder first waits behind an earlier request. A session that began with that wait has less time
+    /// left.
     pub is_queued: bool,
 }
 

@@ -20,8 +20,8 @@ const FIRST_YIELD_STEP: u32 = 256;
 /// A run also yields at each multiple of this many steps, to keep cancellation prompt.
 const YIELD_INTERVAL: u32 = 4_096;
 
-/// A run that is known to be [endless](crate::search::termination) is abandoned at this step. Nearly all such runs revisit a
-/// state earlier.
+/// A run that is known to be [endless](crate::search::termination) is abandoned at this step. Nearly all such runs
+/// revisit a state earlier.
 pub(crate) const MAX_ENDLESS_STEPS: u32 = 4_096;
 
 /// The most steps to look ahead for the end of an instant, which never comes if a client retries without waiting.
@@ -139,8 +139,8 @@ impl Expander<'_> {
     }
 
     /// A forced step offers no choice. After one, a single fingerprint per instant is enough: runs that converge will
-    /// still match at the next instant. A step after a clock jump is never treated as forced, because clock jumps create
-    /// enough similar runs to justify the check.
+    /// still match at the next instant. A step after a clock jump is never treated as forced, because clock jumps
+    /// create enough similar runs to justify the check.
     fn needs_fingerprint(&self, world: &CheckedWorld, trail: &Trail) -> bool {
         let was_forced = self.open_choice_points(world, 0).next().is_none() && !world.follows_clock_step();
         self.search.options.reductions == Reductions::Off || !was_forced || trail.fingerprinted_at != Some(world.now())
