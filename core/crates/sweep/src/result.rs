@@ -5,7 +5,7 @@ use locklab_history::time::Span;
 use locklab_i18n::Text;
 use serde::{Deserialize, Serialize};
 
-/// The verdict of a cell, which is [that](crate::sweep::RunOutcome::verdict) of its worst run.
+/// The verdict of a cell, which is [that](crate::RunOutcome::verdict) of its worst run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "verdict", rename_all = "kebab-case")]
 pub enum CellVerdict {

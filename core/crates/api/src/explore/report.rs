@@ -50,7 +50,7 @@ pub struct ExploreReport {
     pub longer_retry: Option<LongerRetry>,
     /// The limits on the runs that the search covered, such as the number of faults.
     pub bounds: Vec<Bound>,
-    /// The violated properties, [worst](Property::rank) first, and then the other properties.
+    /// The violated properties, worst first, and then the other properties.
     pub properties: Vec<PropertyResult>,
 }
 
