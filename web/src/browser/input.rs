@@ -1,8 +1,7 @@
 //! Keyboard shortcuts and form controls.
 
 use gloo::events::EventListener;
-use gloo::utils::{document, window};
-use wasm_bindgen::JsCast;
+use gloo::utils::window;
 use web_sys::{Element, Event, HtmlElement, HtmlInputElement, HtmlSelectElement, HtmlTextAreaElement, KeyboardEvent};
 
 use super::{event_target, listen};
@@ -27,13 +26,10 @@ pub fn on_shortcut(handler: impl Fn(&str) -> bool + 'static) -> EventListener {
     })
 }
 
-/// Leaves the focused field before a reload. A field reports its text only then, and it would otherwise be lost.
-pub fn leave_field_before_unload() -> EventListener {
-    listen(&window(), "beforeunload", |_: &Event| {
-        if let Some(field) = document().active_element().and_then(|it| it.dyn_into::<HtmlInputElement>().ok()) {
-            let _ = field.blur();
-        }
-    })
+/// Gives a field a text, as if the user had typed it and left the field.
+pub fn enter(field: &HtmlInputElement, text: &str) {
+    field.set_value(text);
+    let _ = Event::new("change").and_then(|event| field.dispatch_event(&event));
 }
 
 /// Returns whether the focused element handles `key` itself, so that it must not act as a shortcut.

@@ -30,6 +30,7 @@ const LESSON_KEY: &str = "locklab.lesson";
 const SESSION_KEY: &str = "locklab.session";
 const MOVES_KEY: &str = "locklab.moves";
 const TAB_KEY: &str = "locklab.tab";
+const TYPING_KEY: &str = "locklab.typing";
 const REVIEW_KEY: &str = "locklab.review";
 /// A document's id follows this.
 const DOCUMENT_PREFIX: &str = "locklab.document.";
@@ -86,6 +87,17 @@ pub fn tab() -> u32 {
     let tab = load_in_tab(TAB_KEY).unwrap_or_else(random_number);
     save_in_tab(TAB_KEY, tab);
     tab
+}
+
+/// Keeps the text of a field that has not been left yet, or forgets it. A reload would otherwise lose it.
+pub fn save_typing(typing: Option<(&str, &str)>) {
+    save_in_tab(TYPING_KEY, typing);
+}
+
+/// Returns the text that was being typed in this field before a reload, if any was.
+pub fn typing_in(field: &str) -> Option<String> {
+    let (typed_in, text): (String, String) = load_in_tab(TYPING_KEY)?;
+    (typed_in == field).then_some(text)
 }
 
 /// Returns a random number below 2^31.

@@ -40,7 +40,6 @@ pub fn use_effects(state: &State, dispatch: &Callback<Action>) {
     use_subscription(state.note.clone(), dispatch, |note, dispatch| {
         note.is_some().then(|| Timeout::new(NOTE_MILLIS, move || dispatch.emit(Action::DismissNote)))
     });
-    use_subscription((), dispatch, |(), _| input::leave_field_before_unload());
     use_effect_with(state.session(), storage::save_session);
     use_stored_documents(state, dispatch);
     use_scrolling(state);

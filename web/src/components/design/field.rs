@@ -3,9 +3,12 @@
 use locklab_core::api::Error;
 use locklab_core::i18n::Language;
 use web_sys::HtmlInputElement;
-use yew::{Callback, Event, Html, Properties, component, html, use_effect, use_mut_ref, use_node_ref};
+use yew::{
+    Callback, Event, Html, InputEvent, Properties, component, html, use_effect, use_effect_with, use_mut_ref,
+    use_node_ref,
+};
 
-use crate::browser::{dom, input};
+use crate::browser::{dom, input, storage};
 use crate::components::select::Select;
 use crate::state::{FormEdit, Input, Question};
 
@@ -49,13 +52,16 @@ pub struct TextFieldProperties {
     pub name: &'static str,
     #[prop_or_default]
     pub label: Option<String>,
+    /// Tells the fields with one name apart.
+    #[prop_or_default]
+    pub place: usize,
     pub value: String,
     pub onchange: Callback<Event>,
 }
 
 /// A field that follows the state, but keeps what is being typed in it.
 #[component]
-pub fn TextField(TextFieldProperties { name, label, value, onchange }: &TextFieldProperties) -> Html {
+pub fn TextField(TextFieldProperties { name, label, place, value, onchange }: &TextFieldProperties) -> Html {
     let (element, last_value) = (use_node_ref(), use_mut_ref(|| None));
     use_effect({
         let (element, value) = (element.clone(), value.clone());
@@ -65,8 +71,24 @@ pub fn TextField(TextFieldProperties { name, label, value, onchange }: &TextFiel
             field.filter(|it| has_changed || !dom::is_focused(it)).inspect(|it| it.set_value(&value));
         }
     });
+    // A field reports its text when it is left. A reload does not wait for that, so the text is reported after it.
+    let id = format!("{name} {place} {value}");
+    use_effect_with((), {
+        let (element, id) = (element.clone(), id.clone());
+        move |()| {
+            if let Some((field, text)) = element.cast::<HtmlInputElement>().zip(storage::typing_in(&id)) {
+                input::enter(&field, &text);
+            }
+            || storage::save_typing(None)
+        }
+    });
+    let oninput = move |event: InputEvent| storage::save_typing(Some((&id, &typed(event.into()))));
+    let onchange = onchange.reform(|event| {
+        storage::save_typing(None);
+        event
+    });
     html! {
         <input ref={element} name={*name} aria-label={label.clone()} data-value={value.clone()} placeholder="–"
-            autocomplete="off" autocapitalize="off" {onchange} />
+            autocomplete="off" autocapitalize="off" {oninput} {onchange} />
     }
 }

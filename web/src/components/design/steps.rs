@@ -62,7 +62,7 @@ fn row(
         <li>
             <span>{ label.clone() }</span>
             if let ClientStep::Work(time) = step {
-                <TextField name="step-time" {label} value={time.to_string()} onchange={set_work} />
+                <TextField name="step-time" {label} {place} value={time.to_string()} onchange={set_work} />
             }
             { remove }{ swap }
         </li>
