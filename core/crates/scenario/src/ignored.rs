@@ -163,6 +163,14 @@ impl IgnoreRules<'_> {
     fn server_key_reason(&self, key: &str) -> Option<IgnoreReason> {
         let is_replaced = self.scenario.servers.topology.as_ref().is_some_and(|stated| *stated != self.topology);
         match key {
+            // Without a lock and without data in it, no client has a session with the database.
+            "keep_alive"
+                if self.topology == Topology::Database
+                    && self.uses_no_server()
+                    && !self.scenario.stores_in(ResourceStore::Database) =>
+            {
+                Some(IgnoreReason::NotUsedByLock)
+            }
             // These belong to the data, whichever lock runs.
             "isolation" | "keep_alive" => (!self.scenario.stores_in(ResourceStore::Database)
                 && self.topology != Topology::Database)
