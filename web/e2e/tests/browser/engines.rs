@@ -1,5 +1,6 @@
 //! The page's main tasks in the other browser engines.
 
+use anyhow::Context;
 use locklab_e2e::{Page, visit_in_firefox, visit_in_webkit};
 use serde_json::Value;
 
@@ -81,12 +82,12 @@ async fn drag_fault(page: &Page<'_>) -> anyhow::Result<String> {
 async fn restore_document(page: &Page<'_>, site: &str, pause: &str) -> anyhow::Result<()> {
     let digest = page.digest().await?;
     page.refresh().await?;
-    page.wait_for_digest(digest.clone()).await?;
+    page.wait_for_digest(digest.clone()).await.context("the run is not back after a reload")?;
 
     load(page, format!("{site}#compare/pause/13/v4")).await?;
     page.click(".documents-button").await?;
     page.click(".documents .open").await?;
-    page.wait_for_digest(digest).await?;
+    page.wait_for_digest(digest).await.context("the stored scenario gives another run")?;
     assert_eq!(label(page, ".fault-handle").await?, pause);
     Ok(())
 }
