@@ -163,22 +163,13 @@ impl IgnoreRules<'_> {
     fn server_key_reason(&self, key: &str) -> Option<IgnoreReason> {
         let is_replaced = self.scenario.servers.topology.as_ref().is_some_and(|stated| *stated != self.topology);
         match key {
-            // Without a lock and without data in it, no client has a session with the database.
-            "keep_alive"
-                if self.topology == Topology::Database
-                    && self.uses_no_server()
-                    && !self.scenario.stores_in(ResourceStore::Database) =>
-            {
-                Some(IgnoreReason::NotUsedByLock)
-            }
             // These belong to the data, whichever lock runs.
-            "isolation" | "keep_alive" => (!self.scenario.stores_in(ResourceStore::Database)
-                && self.topology != Topology::Database)
-                .then_some(IgnoreReason::FeatureOff),
+            "isolation" | "keep_alive" if self.scenario.stores_in(ResourceStore::Database) => None,
+            "isolation" | "keep_alive" if self.topology != Topology::Database => Some(IgnoreReason::FeatureOff),
             "innodb_lock_wait_timeout" => (!self.scenario.uses_mysql()).then_some(IgnoreReason::FeatureOff),
             _ if self.uses_no_server() => Some(IgnoreReason::NotUsedByLock),
-            // This applies to every kind of server, and so also to replaced ones.
-            "delayed_restart" => None,
+            // These also apply to replaced servers.
+            "delayed_restart" | "isolation" | "keep_alive" => None,
             "persistence" | "memory" | "version" => (!self.topology.is_redis()).then_some(IgnoreReason::NotUsedByLock),
             "min_session_timeout" | "max_session_timeout" => {
                 (self.topology != Topology::ZooKeeper).then_some(IgnoreReason::NotUsedByLock)
