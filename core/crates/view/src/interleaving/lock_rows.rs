@@ -250,7 +250,9 @@ impl Builder<'_> {
     fn on_acquired(&mut self, client: ClientId, lock: LockId, token: Option<&Token>) {
         let has_lease = self.state.valid_lease(client, lock).is_some() || self.header.untracked().is_some();
         let last = self.final_round(client);
-        let granted = last.filter(|last| last.outcome == LockOutcome::Granted);
+        // If a later row may have ended the lease, the client's mistake must come after that row.
+        let granted =
+            last.filter(|last| last.outcome == LockOutcome::Granted && (has_lease || last.row + 1 == self.rows.len()));
         let is_told = self.calls.has_result(client)
             && self.calls.call(client, Thread::Worker).last.is_none_or(|it| !it.is_repeat);
         let row = match granted {

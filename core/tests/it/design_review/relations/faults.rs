@@ -61,9 +61,14 @@ fn fails_lock_or_unlock(scenario: &Scenario, victim: ClientId) -> bool {
 
 /// Returns the file with a pause of this length at each step of its first client.
 pub fn with_each_pause(file: &Scenario, length: Span) -> Vec<Scenario> {
+    at_each_step(file, &faults::pause(ClientId(0), length))
+}
+
+/// Returns the file with this fault at each step of its first client.
+pub fn at_each_step(file: &Scenario, kind: &FaultKind) -> Vec<Scenario> {
     let points = injection_points(&run(file).unwrap().history, ClientId(0));
-    let paused = |at| Scenario { faults: vec![Fault { kind: faults::pause(ClientId(0), length), at }], ..file.clone() };
-    points.into_iter().map(|point| paused(point.at)).collect()
+    let with_fault = |at| Scenario { faults: vec![Fault { kind: kind.clone(), at }], ..file.clone() };
+    points.into_iter().map(|point| with_fault(point.at)).collect()
 }
 
 /// Says how a run is worse than "Lock failed", if it is.

@@ -9,12 +9,12 @@ use locklab_core::history::{
     Access, ClientEvent, ClientStep, EventKind, GrantEnd, GrantEvent, History, LockEvent, Outcome, Phase,
 };
 use locklab_core::i18n::Language;
-use locklab_core::scenario::{Scenario, library};
+use locklab_core::scenario::{FaultKind, Scenario, library};
 use locklab_core::search::Arrivals;
 use locklab_core::simulator::{self, FaultBudget, FaultClass};
 use locklab_core::time::Span;
 use locklab_core::view::{Interleaving, RowDetail};
-use locklab_core::wire::ClientId;
+use locklab_core::wire::{ClientId, NodeId};
 
 use super::diagnose;
 use super::faults::{self, Provisos};
@@ -173,6 +173,22 @@ fn random_file(dice: &mut Dice) -> Scenario {
 #[test]
 fn why_is_borne_out_in_each_built_in_scenario() {
     assert_borne_out(library::all().iter().filter_map(|built_in| faults::run(&built_in.scenario())), 80);
+}
+
+#[test]
+fn why_is_borne_out_if_the_lock_is_lost_at_any_step() {
+    let text = "title = 'T'\nnetwork.latency = '1ms'\nclient = [\
+        { name = 'A', starts = '2s', steps = ['lock', '1s', 'unlock'] }, { name = 'B', steps = ['lock', '1s', 'unlock'] }]";
+    let runs = ["setnx-expire", "token-lua", "redisson", "advisory-lock"].into_iter().flat_map(|lock| {
+        let source = ScenarioSource::new("loss", &format!("{text}\nlock.kind = '{lock}'"));
+        let file = RunSpec::new(source).load().unwrap().0.scenario;
+        let losses = [
+            FaultKind::Down { node: NodeId(0), restart: Some(Span::from_secs(5)), data_kept: Some(false) },
+            FaultKind::Evict { node: NodeId(0), key: file.expanded_keys()[0].clone() },
+        ];
+        losses.into_iter().flat_map(move |loss| faults::at_each_step(&file, &loss))
+    });
+    assert_borne_out(runs.filter_map(|attack| faults::run(&attack)), 20);
 }
 
 #[test]
