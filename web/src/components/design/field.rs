@@ -4,8 +4,8 @@ use locklab_core::api::Error;
 use locklab_core::i18n::Language;
 use web_sys::HtmlInputElement;
 use yew::{
-    Callback, Event, Html, InputEvent, Properties, component, html, use_effect, use_effect_with, use_mut_ref,
-    use_node_ref,
+    Callback, Event, Html, InputEvent, NodeRef, Properties, component, hook, html, use_effect, use_effect_with,
+    use_mut_ref, use_node_ref,
 };
 
 use crate::browser::{dom, input, storage};
@@ -71,18 +71,7 @@ pub fn TextField(TextFieldProperties { name, label, place, value, onchange }: &T
             field.filter(|it| has_changed || !dom::is_focused(it)).inspect(|it| it.set_value(&value));
         }
     });
-    // A field reports its text when it is left. A reload does not wait for that, so the text is reported after it.
-    let id = format!("{name} {place} {value}");
-    use_effect_with((), {
-        let (element, id) = (element.clone(), id.clone());
-        move |()| {
-            if let Some((field, text)) = element.cast::<HtmlInputElement>().zip(storage::typing_in(&id)) {
-                input::enter(&field, &text);
-            }
-            || storage::save_typing(None)
-        }
-    });
-    let oninput = move |event: InputEvent| storage::save_typing(Some((&id, &typed(event.into()))));
+    let oninput = use_typing_across_reload(element.clone(), format!("{name} {place} {value}"));
     let onchange = onchange.reform(|event| {
         storage::save_typing(None);
         event
@@ -91,4 +80,21 @@ pub fn TextField(TextFieldProperties { name, label, place, value, onchange }: &T
         <input ref={element} name={*name} aria-label={label.clone()} data-value={value.clone()} placeholder="–"
             autocomplete="off" autocapitalize="off" {oninput} {onchange} />
     }
+}
+
+/// Enters what was being typed in a field before a reload, and returns the handler that saves it.
+///
+/// A field reports its text when it is left. A reload does not wait for that, so the text is reported after it.
+#[hook]
+fn use_typing_across_reload(element: NodeRef, id: String) -> Callback<InputEvent> {
+    use_effect_with((), {
+        let id = id.clone();
+        move |()| {
+            if let Some((field, text)) = element.cast::<HtmlInputElement>().zip(storage::typing_in(&id)) {
+                input::enter(&field, &text);
+            }
+            || storage::save_typing(None)
+        }
+    });
+    Callback::from(move |event: InputEvent| storage::save_typing(Some((&id, &typed(event.into())))))
 }
