@@ -10,8 +10,9 @@
 //! A sleep does not count if an attempt before or after it fails although the lock is free, as in a split vote, or
 //! behind a dead waiter in a fair lock's queue. More attempts would then not help.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use litemap::LiteMap;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId, NodeId, RequestId};
 use locklab_history::{ActiveFault, ClientEvent, EventKind, FaultEvent, GrantEvent, History, LockEvent, Phase};
@@ -63,7 +64,7 @@ pub enum WaitOutcome {
 impl LockWait {
     /// Returns all waits of a history, in the order in which they ended.
     pub fn find_all(history: &History) -> Vec<LockWait> {
-        let mut tracker = Tracker { state: RunState::new(&history.header), waits: BTreeMap::new(), found: Vec::new() };
+        let mut tracker = Tracker { state: RunState::new(&history.header), waits: LiteMap::new(), found: Vec::new() };
         for event in &history.events {
             if event.at > tracker.state.now {
                 tracker.elapse(event.at);
@@ -118,7 +119,7 @@ struct Wait {
 
 struct Tracker {
     state: RunState,
-    waits: BTreeMap<ClientId, Wait>,
+    waits: LiteMap<ClientId, Wait>,
     found: Vec<LockWait>,
 }
 
@@ -149,7 +150,7 @@ impl Tracker {
                 }
             }
             EventKind::Client { event: ClientEvent::Lock { lock, event: LockEvent::Acquired { .. } }, .. } => {
-                self.waits.values_mut().filter(|wait| wait.lock == lock).for_each(Wait::confirm);
+                self.waits.iter_mut().filter(|(_, wait)| wait.lock == lock).for_each(|(_, wait)| wait.confirm());
             }
             // It has given up without another attempt, or a rival has just been quicker.
             EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::AcquireFailed { .. }, .. } } => {

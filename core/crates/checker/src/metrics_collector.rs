@@ -1,7 +1,6 @@
 //! Collects the metrics that no monitor tracks: counters and wait, hold and idle times.
 
-use std::collections::BTreeMap;
-
+use litemap::LiteMap;
 use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId, NodeId, RecordValue};
 use locklab_history::{
@@ -26,7 +25,7 @@ pub struct MetricsCollector {
     /// The number of lock requests and replies.
     messages: u64,
     /// The current version of each cell (one value in the resource).
-    versions: BTreeMap<CellId, u32>,
+    versions: LiteMap<CellId, u32>,
     /// Whether each cell's guard detects concurrent modification.
     detects_conflicts: Vec<bool>,
     /// Whether the history says who holds each lock.
@@ -63,7 +62,7 @@ impl MetricsCollector {
             names: header.clients.iter().map(|client| client.name.clone()).collect(),
             keys: header.locks.iter().map(|lock| lock.key.clone()).collect(),
             messages: 0,
-            versions: BTreeMap::new(),
+            versions: LiteMap::new(),
             detects_conflicts: header.cells().map(|(_, resource)| resource.guard.detects_conflicts()).collect(),
             has_grants: header.untracked().is_none(),
             completed: vec![None; header.clients.len()],

@@ -2,6 +2,9 @@
 //!
 //! The output is canonical: a history serializes to the same bytes on every platform, and its digest is the hash of
 //! those bytes. Keys come from the Rust field names, so renaming a field changes the format.
+//!
+//! The parser is half of this crate's machine code. Its functions are `#[inline]`, so that only a crate that reads
+//! histories compiles it. Unlike this crate, those are not optimized in a development build.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -59,6 +62,7 @@ impl History {
     ///
     /// # Errors
     /// Fails at the first line that is malformed, out of order, or refers to an undeclared id.
+    #[inline]
     pub fn from_jsonl(text: &str) -> Result<History, HistoryError> {
         let mut lines = (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty() && !line.starts_with("```"));
         let (line, first) = lines.next().ok_or(HistoryError { line: 1, kind: HistoryErrorKind::Empty })?;
@@ -87,11 +91,13 @@ impl Event {
     ///
     /// # Errors
     /// Fails if the line is not valid JSON or not an event.
+    #[inline]
     pub fn from_json(line: &str) -> Result<Event, HistoryErrorKind> {
         deserialize(line)
     }
 }
 
+#[inline]
 fn parse_header(line: &str) -> Result<Header, HistoryErrorKind> {
     #[derive(Deserialize)]
     struct Versioned {
@@ -106,6 +112,7 @@ fn parse_header(line: &str) -> Result<Header, HistoryErrorKind> {
     }
 }
 
+#[inline]
 fn parse_event(line: &str, header: &Header, previous: Option<&Event>) -> Result<Event, HistoryErrorKind> {
     let event = Event::from_json(line)?;
     check_ids(&event.kind, header)?;

@@ -24,8 +24,6 @@ impl CheckerSink {
 }
 
 impl Sink for CheckerSink {
-    const ENABLED: bool = true;
-
     fn on_event(&mut self, event: Event) {
         if event.kind.is_significant() {
             self.last_activity = event.at;

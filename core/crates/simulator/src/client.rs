@@ -56,7 +56,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 return Ok(());
             }
             ClientItem::Reply { node, request, phase, reply } => {
-                self.emit(|| EventKind::Received { client, node, request, phase, reply: reply.reply.clone() });
+                self.emit(EventKind::Received { client, node, request, phase, reply: reply.reply.clone() });
                 if self.follow_redirect(client, node, request, phase) {
                     return Ok(());
                 }
@@ -72,7 +72,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 WorkerInput::ResourceReply { request, response: Arc::unwrap_or_clone(response) }
             }
             ClientItem::Push { node, message } => {
-                self.emit(|| EventKind::Pushed { client, node, message: message.clone() });
+                self.emit(EventKind::Pushed { client, node, message: message.clone() });
                 WorkerInput::Push { from: node, message: Arc::unwrap_or_clone(message) }
             }
             ClientItem::Disconnected { request } => WorkerInput::Disconnected { request },
@@ -110,7 +110,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 Ok(WorkerOutput::Acknowledge) => self.acknowledge(client),
                 Ok(WorkerOutput::StepFailed) => {
                     self.client(client).pending_errors -= 1;
-                    self.emit(|| EventKind::Fault(FaultEvent::StepFailed { client }));
+                    self.emit(EventKind::Fault(FaultEvent::StepFailed { client }));
                 }
                 Ok(WorkerOutput::Event(event)) => {
                     self.track_client_event(client, &event);
@@ -123,7 +123,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                         let is_unlock = matches!(step, ClientStep::Unlock { .. });
                         state.passing_errors = if is_unlock { state.pending_errors } else { 0 };
                     }
-                    self.emit(|| EventKind::Client { client, event });
+                    self.emit(EventKind::Client { client, event });
                     self.inject_at(point.unwrap_or(InjectionPoint::None))?;
                     if may_be_late {
                         self.choose_late_answer(client)?;
@@ -159,7 +159,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     ) -> Result<(), B::Error> {
         let Message { request, phase, ref command, ref data } = message;
         let node = self.route(client, to, phase, command);
-        self.emit(|| EventKind::Sent { client, node, request, phase, location, command: command.clone() });
+        self.emit(EventKind::Sent { client, node, request, phase, location, command: command.clone() });
         if let Some(body) = data {
             self.emit_data_request(client, request, body);
         }
@@ -179,7 +179,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.client(client).complete_request(request);
         self.drop_abandoned_messages(client);
         let Machine::Node(node) = peer else { return self.close_data_connection(client, peer) };
-        self.emit(|| EventKind::RequestFailed { client, node, request, reason });
+        self.emit(EventKind::RequestFailed { client, node, request, reason });
         // In Redis, every blocked command other than WAIT (which has `replicas`) is a list pop such as BLPOP.
         let mut pops = self.nodes[usize::from(node.0)].blocked.iter().filter(|blocked| blocked.replicas.is_none());
         let is_blocked_pop =

@@ -94,7 +94,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 }
                 shard.has_failed = has_failed;
                 if has_failed {
-                    self.emit(|| EventKind::Fault(FaultEvent::FailureDetected { node: master }));
+                    self.emit(EventKind::Fault(FaultEvent::FailureDetected { node: master }));
                 }
             }
             FailoverStep::Promote(node) => return self.promote(node).map(drop),

@@ -160,7 +160,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             }
             FaultKind::ClockJump { machine, by } => {
                 for machine in self.colocated(*machine) {
-                    self.emit(|| EventKind::Fault(FaultEvent::ClockJumped { machine, by: *by }));
+                    self.emit(EventKind::Fault(FaultEvent::ClockJumped { machine, by: *by }));
                     self.set_clock(machine, |clock, _| clock.step(*by))?;
                 }
             }
@@ -171,11 +171,11 @@ impl<B: Backend, S: Sink> World<B, S> {
                 if changes.is_empty() {
                     return Ok(self.is_cell_in_database(key));
                 }
-                self.emit(|| EventKind::Fault(FaultEvent::Evicted { node: *node, key: key.clone() }));
+                self.emit(EventKind::Fault(FaultEvent::Evicted { node: *node, key: key.clone() }));
                 self.apply_changes(*node, changes, ChangeCause::DataLoss);
             }
             FaultKind::FlushScripts { node } => {
-                self.emit(|| EventKind::Fault(FaultEvent::ScriptsFlushed { node: *node }));
+                self.emit(EventKind::Fault(FaultEvent::ScriptsFlushed { node: *node }));
                 self.with_backend(*node, |backend, at| backend.flush_scripts(at))?;
             }
             FaultKind::Operator { node, command } => return self.run_operator_command(*node, command),
@@ -188,7 +188,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Neither the records nor the reply can tell that alone. `CONFIG SET` changes no record, and an `HSET` that
     /// overwrites a field answers 0.
     fn run_operator_command(&mut self, node: NodeId, command: &Arc<Command>) -> Result<bool, B::Error> {
-        self.emit(|| EventKind::Fault(FaultEvent::Operator { node, command: command.clone() }));
+        self.emit(EventKind::Fault(FaultEvent::Operator { node, command: command.clone() }));
         let before = self.node(node).records.clone();
         let response = self.execute_as_operator(node, command, true)?;
         let is_negative = matches!(response, ServerResponse::Reply(Reply::Integer(0) | Reply::Nil | Reply::Error(_)));
@@ -272,7 +272,7 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     fn set_drift(&mut self, machine: Machine, ppm: i64) -> Result<(), B::Error> {
         self.colocated(machine).into_iter().try_for_each(|machine| {
-            self.emit(|| EventKind::Fault(FaultEvent::ClockDrifted { machine, ppm }));
+            self.emit(EventKind::Fault(FaultEvent::ClockDrifted { machine, ppm }));
             self.set_clock(machine, |clock, now| clock.set_drift(now, ppm))
         })
     }
@@ -290,7 +290,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             return Ok(state.up);
         }
         state.write_error = error;
-        self.emit(|| EventKind::Fault(FaultEvent::WritesRefused { node, error }));
+        self.emit(EventKind::Fault(FaultEvent::WritesRefused { node, error }));
         let settings = &self.plan.redis_settings;
         // A `maxmemory` of 1 byte is always exceeded, and 0 is no limit. No master has `u8::MAX` replicas.
         let is_full = error == Some(WriteError::OutOfMemory) || settings.memory == MemoryUsage::Full;
@@ -304,7 +304,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 
     fn set_slowdown(&mut self, machine: Machine, by: Span) {
-        self.emit(|| EventKind::Fault(FaultEvent::Slowed { machine, by }));
+        self.emit(EventKind::Fault(FaultEvent::Slowed { machine, by }));
         match machine {
             Machine::Node(node) => self.node(node).slowdown = by,
             dependency => self.slow_down_dependency(dependency, by),
@@ -321,7 +321,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         };
         change(clock, now);
         let offset = clock.offset_at(now);
-        self.emit(|| EventKind::Clock { machine, offset });
+        self.emit(EventKind::Clock { machine, offset });
         match machine {
             Machine::Client(client) => {
                 self.reset_timer(client);

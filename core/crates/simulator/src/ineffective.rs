@@ -22,7 +22,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             }
             _ => None,
         };
-        self.emit(|| EventKind::IneffectiveFault {
+        self.emit(EventKind::IneffectiveFault {
             fault: fault as u32 + 1,
             name: Some(Box::new(fault_name(kind, &plan.header))),
             at: format_fault_time(&plan.faults[fault].at, &plan.header).into(),

@@ -72,7 +72,7 @@ pub use run::{
     ATTEMPTS_PER_LEASE, MAX_LONG_RUN_STEPS, MAX_STEPS, Run, idle_limit, run, run_with, simulate, simulate_exactly,
     simulate_once,
 };
-pub use sink::{NullSink, Recorder, Sink};
+pub use sink::{Recorder, Sink};
 pub use symmetric_hasher::SymmetricHasher;
 pub use trigger::{
     last_trigger, occurrences, time_before_step, trigger_event, trigger_time, triggers, usual_trigger,

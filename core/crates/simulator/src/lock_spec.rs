@@ -7,7 +7,7 @@ use locklab_i18n::Text;
 use locklab_locks::LockSpec;
 use locklab_scenario::Scenario;
 
-use super::{Model, NullSink, Plan, StepStatus, World};
+use super::{Model, Plan, Recorder, StepStatus, World};
 
 /// An unknown or invalid lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,7 +48,7 @@ pub fn resolve_lock(scenario: &Scenario, name: &str) -> Result<LockSpec, Invalid
 /// Simulates the scenario and describes the first failure of a script.
 fn find_broken_script(scenario: &Scenario, lock: &LockSpec) -> Option<Text> {
     let plan = Arc::new(Plan::without_holder_rules(scenario, lock).ok()?);
-    let Ok(mut world) = World::new(plan.clone(), Model::new(plan), NullSink, Choices::defaults());
+    let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), Choices::defaults());
     for _ in 0..MAX_TRIAL_STEPS {
         if world.step() != Ok(StepStatus::Running) || world.backend.unsupported.is_some() {
             break;

@@ -29,7 +29,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         let broke_while_idle = self.detect_broken_connection(client, node);
         let is_refused = self.refuses_connections(client, peer);
         if broke_while_idle || is_refused || self.client(client).was_just_reset(node) {
-            self.emit(|| EventKind::RequestFailed { client, node, request, reason: LossReason::Disconnected });
+            self.emit(EventKind::RequestFailed { client, node, request, reason: LossReason::Disconnected });
             let item = if is_refused { ClientItem::Refused { request } } else { ClientItem::Disconnected { request } };
             self.schedule_for_client(client, self.now, item);
             return;
@@ -139,13 +139,11 @@ impl<B: Backend, S: Sink> World<B, S> {
         let link = self.plan.link(Machine::Client(client), peer);
         let mut at = self.now + self.choose_latency(link);
         if let Some(fault) = message_fault {
-            self.emit(|| {
-                EventKind::Fault(if is_request {
-                    FaultEvent::Request { client, to: peer, request, fault }
-                } else {
-                    FaultEvent::Reply { client, to: peer, request, fault }
-                })
-            });
+            self.emit(EventKind::Fault(if is_request {
+                FaultEvent::Request { client, to: peer, request, fault }
+            } else {
+                FaultEvent::Reply { client, to: peer, request, fault }
+            }));
         }
         let by_chance = |world: &mut Self, ppm: u32, kind| ppm > 0 && world.chance(ppm, kind);
         match message_fault {
@@ -185,7 +183,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     ) -> Option<Arrivals> {
         let reason = if is_request { LossReason::RequestLost } else { LossReason::ReplyLost };
         if let Machine::Node(node) = peer {
-            self.emit(|| EventKind::RequestFailed { client, node, request, reason });
+            self.emit(EventKind::RequestFailed { client, node, request, reason });
         }
         None
     }
@@ -214,7 +212,7 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Partitions two connected machines.
     pub(super) fn partition(&mut self, from: Machine, to: Machine, silent: bool) -> Result<(), B::Error> {
-        self.emit(|| EventKind::Fault(FaultEvent::Partitioned { from, to, silent }));
+        self.emit(EventKind::Fault(FaultEvent::Partitioned { from, to, silent }));
         self.partitions.push((from, to));
         match (from, to) {
             (Machine::Client(client), peer) | (peer, Machine::Client(client)) => match silent {
@@ -234,7 +232,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         if self.partitions.len() == before {
             return Ok(());
         }
-        self.emit(|| EventKind::Fault(FaultEvent::Healed { from, to }));
+        self.emit(EventKind::Fault(FaultEvent::Healed { from, to }));
         match (from, to) {
             (Machine::Node(from), Machine::Node(to)) => self.set_server_link(from, to, true),
             (Machine::Client(client), peer) | (peer, Machine::Client(client)) => self.end_silence(client, peer),

@@ -93,7 +93,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             return Ok(false);
         }
         for client in self.threads(client) {
-            self.emit(|| EventKind::Fault(FaultEvent::Reset { client, node }));
+            self.emit(EventKind::Fault(FaultEvent::Reset { client, node }));
             for peer in (0..self.nodes.len() as u8).map(NodeId).filter(|peer| node.is_none_or(|node| node == *peer)) {
                 self.break_connection(client, Machine::Node(peer), DisconnectKind::Reset)?;
             }
@@ -147,7 +147,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         for request in failed {
             if let Machine::Node(node) = target {
-                self.emit(|| EventKind::RequestFailed { client, node, request, reason: LossReason::Disconnected });
+                self.emit(EventKind::RequestFailed { client, node, request, reason: LossReason::Disconnected });
             }
             self.schedule_for_client(client, self.now, ClientItem::Disconnected { request });
         }

@@ -74,7 +74,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             self.discover_masters(client);
             self.backend.spawn(client, incarnation, holds)?;
             if incarnation > 1 {
-                self.emit(|| EventKind::Fault(FaultEvent::Restarted { client }));
+                self.emit(EventKind::Fault(FaultEvent::Restarted { client }));
             }
         }
         for thread in threads {
@@ -120,7 +120,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 
     fn kill_thread(&mut self, client: ClientId) -> Result<(), B::Error> {
-        self.emit(|| EventKind::Fault(FaultEvent::Crashed { client }));
+        self.emit(EventKind::Fault(FaultEvent::Crashed { client }));
         self.end_faults_of_process(Machine::Client(client));
         let state = self.client(client);
         state.up = false;
@@ -131,7 +131,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         state.wake_at = None;
         for (lock, hold) in std::mem::take(&mut state.critical_sections) {
             let event = ClientEvent::Left { lock, hold, reason: LeaveReason::Crashed };
-            self.emit(|| EventKind::Client { client, event });
+            self.emit(EventKind::Client { client, event });
         }
         self.requeue_operation(client);
         for lock in (0..self.grants.len() as u8).map(LockId) {
@@ -159,7 +159,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         if !state.finished
             && let Some(event) = state.progress.requeue(redelivery)
         {
-            self.emit(|| EventKind::Client { client, event });
+            self.emit(EventKind::Client { client, event });
         }
         if self.client(client).progress.is_requeued() {
             self.queue.push(self.now + redelivery.after, Rank::FAULT, Pending::Recovery(Recovery::Redeliver(client)));
@@ -186,7 +186,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         for client in affected {
             let was_running = self.is_running(client);
             self.client(client).paused = if worker_only { Paused::Task } else { Paused::Process };
-            self.emit(|| EventKind::Fault(FaultEvent::Paused { client, worker_only, duration }));
+            self.emit(EventKind::Fault(FaultEvent::Paused { client, worker_only, duration }));
             if worker_only {
                 self.update_suspension(client)?;
             } else if was_running {
@@ -214,16 +214,16 @@ impl<B: Backend, S: Sink> World<B, S> {
             return Ok(());
         }
         if paused == Paused::Task {
-            self.emit(|| EventKind::Fault(FaultEvent::Resumed { client }));
+            self.emit(EventKind::Fault(FaultEvent::Resumed { client }));
             return self.update_suspension(client);
         }
         for client in self.threads(client) {
             self.client(client).paused = Paused::No;
-            self.emit(|| EventKind::Fault(FaultEvent::Resumed { client }));
+            self.emit(EventKind::Fault(FaultEvent::Resumed { client }));
             self.backend.set_paused(client, false)?;
             for duration in Vec::from_iter(self.pauses_of_work(client)) {
                 self.client(client).paused = Paused::Task;
-                self.emit(|| EventKind::Fault(FaultEvent::Paused { client, worker_only: true, duration }));
+                self.emit(EventKind::Fault(FaultEvent::Paused { client, worker_only: true, duration }));
             }
         }
         // `client` runs first, so a search can choose which thread wakes first by naming it in the fault.
@@ -252,7 +252,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             return Ok(false);
         }
         for client in self.threads(client) {
-            self.emit(|| EventKind::Fault(FaultEvent::RenewalStarved { client, active }));
+            self.emit(EventKind::Fault(FaultEvent::RenewalStarved { client, active }));
             self.notify(client, WorkerInput::StarveRenewal(active))?;
         }
         Ok(true)

@@ -131,7 +131,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             }
             ServerEvent::Closed { client, .. } if !self.client(client).up || self.client(client).is_done() => {}
             ServerEvent::Closed { node, client } => {
-                self.emit(|| EventKind::Fault(FaultEvent::Reset { client, node: Some(node) }));
+                self.emit(EventKind::Fault(FaultEvent::Reset { client, node: Some(node) }));
                 self.break_connection(client, Machine::Node(node), DisconnectKind::Reset)?;
             }
         }

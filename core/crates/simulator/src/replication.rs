@@ -234,7 +234,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         if let Some(old) = fenced_master {
             self.full_sync(node, old)?;
         }
-        self.emit(|| EventKind::Fault(FaultEvent::Promoted { node }));
+        self.emit(EventKind::Fault(FaultEvent::Promoted { node }));
         self.with_backend(node, |backend, at| backend.promote(at))?;
         self.reset_link(node, None);
         self.node(node).offset = self.node(node).applied_offset;
@@ -258,7 +258,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Makes a replica or a former master replicate `master`. It keeps its data until the two can communicate.
     pub(super) fn follow(&mut self, node: NodeId, master: NodeId) -> Result<(), B::Error> {
         if self.master_of(node).is_none() {
-            self.emit(|| EventKind::Fault(FaultEvent::Demoted { node, master }));
+            self.emit(EventKind::Fault(FaultEvent::Demoted { node, master }));
             self.node(node).applied_offset = 0;
             self.node(node).is_isolated = false;
         }

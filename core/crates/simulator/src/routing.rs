@@ -78,7 +78,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         if shard.is_none() || node == from || self.client(client).routes.in_transaction {
             return false;
         }
-        self.emit(|| EventKind::Sent { client, node, request, phase, location: None, command: command.clone() });
+        self.emit(EventKind::Sent { client, node, request, phase, location: None, command: command.clone() });
         self.send(client, node, message);
         true
     }

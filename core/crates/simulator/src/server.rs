@@ -92,7 +92,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             }
             ServerResponse::Blocked { timeout } => (None, Some(Blocking { replicas: None, timeout })),
         };
-        self.emit(|| EventKind::Executed {
+        self.emit(EventKind::Executed {
             client: Some(client),
             node,
             request: Some(request),
@@ -161,7 +161,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         if reported && let ServerResponse::Reply(reply) = &executed.response {
             let reply = Some(Arc::new(reply.clone()));
             let (command, phase) = (command.clone(), Phase::Check);
-            self.emit(|| EventKind::Executed { client: None, node, request: None, phase, command, reply });
+            self.emit(EventKind::Executed { client: None, node, request: None, phase, command, reply });
         }
         // An operator command such as FLUSHALL can affect any key.
         self.reload_records(node, ChangeCause::Command(None))?;
@@ -293,7 +293,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 (Some(before), Some(record)) if before == *record => continue,
                 (Some(_), _) => change,
             };
-            self.emit(|| EventKind::Key { node, key, change, record, by });
+            self.emit(EventKind::Key { node, key, change, record, by });
         }
         self.update_grants(node, cause);
     }
@@ -362,7 +362,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     fn emit_grant_events(&mut self, lock: usize, events: &mut Vec<GrantEvent>) {
         for mut event in events.drain(..) {
             self.mark_dead_entry(lock, &mut event);
-            self.emit(|| EventKind::Grant { lock: LockId(lock as u8), event });
+            self.emit(EventKind::Grant { lock: LockId(lock as u8), event });
         }
     }
 
@@ -478,7 +478,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         // A fault that makes the server refuse writes ends with its process.
         self.end_faults_of_process(Machine::Node(node));
         self.refuse_writes(node, None)?;
-        self.emit(|| EventKind::Fault(FaultEvent::Down { node }));
+        self.emit(EventKind::Fault(FaultEvent::Down { node }));
         self.end_work_on(Machine::Node(node));
         self.node(node).up = false;
         self.node(node).blocked.clear();
@@ -506,7 +506,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         if self.node(node).up {
             return Ok(());
         }
-        self.emit(|| EventKind::Fault(FaultEvent::Up { node, data_kept }));
+        self.emit(EventKind::Fault(FaultEvent::Up { node, data_kept }));
         self.with_backend(node, |backend, at| backend.start_server(at, data_kept))?;
         let state = self.node(node);
         state.up = true;

@@ -15,12 +15,12 @@ use locklab_servers::redis::{
     ScriptFailure, Version,
 };
 
-use super::{MAX_STEPS, Model, NotApplicable, NullSink, Plan, Sink, StepStatus, World};
+use super::{MAX_STEPS, Model, NotApplicable, Plan, Recorder, Sink, StepStatus, World};
 
 /// Simulates a plan and returns the first command that the server models could not execute.
 pub fn first_unsupported(plan: Plan, choices: Choices) -> Option<Unsupported> {
     let plan = Arc::new(plan);
-    let Ok(mut world) = World::new(plan.clone(), Model::new(plan), NullSink, choices);
+    let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), choices);
     let Ok(_) = world.run_steps(MAX_STEPS);
     world.backend.unsupported.as_deref().cloned()
 }

@@ -122,7 +122,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     fn set_up(&mut self) -> Result<(), B::Error> {
         let plan = self.plan.clone();
         for (machine, offset) in plan.initial_clock_offsets() {
-            self.emit(|| EventKind::Clock { machine, offset });
+            self.emit(EventKind::Clock { machine, offset });
         }
         for command in &plan.setup_commands {
             let node = plan.first_master(self.key_shard(command).unwrap_or(0));
@@ -217,7 +217,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         self.read_final_values()?;
         self.report_unfired_faults();
-        self.emit(|| EventKind::End(reason));
+        self.emit(EventKind::End(reason));
         Ok(reason)
     }
 
@@ -336,13 +336,10 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
     }
 
-    /// Passes an event to the sink and the fault triggers. The event is only constructed if either needs it.
-    pub(super) fn emit(&mut self, make_event: impl FnOnce() -> EventKind) {
+    /// Passes an event to the sink and the fault triggers.
+    pub(super) fn emit(&mut self, kind: EventKind) {
         self.event_count += 1;
-        if !S::ENABLED && self.armed.is_empty() {
-            return;
-        }
-        let event = Event { at: self.now, kind: make_event() };
+        let event = Event { at: self.now, kind };
         if let Some(adversary) = &mut self.adversary {
             adversary.footprint.add_event(&event.kind);
             // After progress, a client's next retries may have a new outcome, so its polls are counted afresh.
@@ -353,9 +350,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         if !self.armed.is_empty() {
             self.match_triggers(&event);
         }
-        if S::ENABLED {
-            self.sink.on_event(event);
-        }
+        self.sink.on_event(event);
     }
 
     fn match_triggers(&mut self, event: &Event) {

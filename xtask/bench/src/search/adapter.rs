@@ -37,8 +37,6 @@ pub struct CheckerSink {
 }
 
 impl Sink for CheckerSink {
-    const ENABLED: bool = true;
-
     fn on_event(&mut self, event: Event) {
         self.checker.step(&event);
     }

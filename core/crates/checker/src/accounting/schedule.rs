@@ -9,8 +9,9 @@
 //! B     started  started  started                    2 of 5 runs never started
 //! ```
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use litemap::LiteMap;
 use locklab_history::time::Time;
 use locklab_history::wire::ClientId;
 use locklab_history::{OperationId, SkipRule};
@@ -29,7 +30,7 @@ enum Task {
 
 /// Lists the unstarted runs of each group of peers, and adds those of jobs to `findings`.
 pub(super) fn settle(journal: &Journal, findings: &mut Findings) -> Vec<UnstartedRuns> {
-    let mut groups: BTreeMap<Task, Vec<ClientId>> = BTreeMap::new();
+    let mut groups: LiteMap<Task, Vec<ClientId>> = LiteMap::new();
     for id in journal.client_ids() {
         let client = journal.client_info(id);
         if client.schedule.is_none() {

@@ -10,8 +10,9 @@ mod violation;
 mod wait;
 mod work;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use litemap::LiteMap;
 use locklab_history::{Header, History};
 use locklab_i18n::{Text, tr};
 
@@ -83,7 +84,7 @@ impl Report {
     /// Returns the worst violation for each verdict that fits the run, and the reasons to doubt it, worst first.
     fn findings(&self, history: &History) -> Vec<Text> {
         let header = &history.header;
-        let mut worst = BTreeMap::new();
+        let mut worst = LiteMap::new_vec();
         let (waste, violated): (Vec<_>, Vec<_>) =
             self.violated_in_order(header).into_iter().partition(|it| is_excused(*it, header));
         for property in violated {

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hasher;
 use std::sync::Arc;
 
+use litemap::LiteMap;
 use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, Command, NodeId};
 use locklab_history::{
@@ -48,14 +49,14 @@ pub struct FailedRequestMonitor {
     header: Header,
     has_fault: bool,
     exercised: bool,
-    attempts: BTreeMap<ClientId, Attempt>,
+    attempts: LiteMap<ClientId, Attempt>,
     /// The last obstacle of each operation that a client has given up.
     given_up: BTreeMap<OperationId, Violation>,
     /// The operations that a client has done, or that a limit has refused.
     answered: BTreeSet<OperationId>,
     applied: BTreeSet<EffectId>,
     /// The latest value of each cell that has been updated.
-    values: BTreeMap<CellId, Arc<str>>,
+    values: LiteMap<CellId, Arc<str>>,
     failures: Vec<FailedRequest>,
 }
 
@@ -85,11 +86,11 @@ impl FailedRequestMonitor {
             header: header.clone(),
             has_fault: header.has_lossy_network,
             exercised: false,
-            attempts: BTreeMap::new(),
+            attempts: LiteMap::new(),
             given_up: BTreeMap::new(),
             answered: BTreeSet::new(),
             applied: BTreeSet::new(),
-            values: BTreeMap::new(),
+            values: LiteMap::new(),
             failures: Vec::new(),
         }
     }

@@ -1,8 +1,9 @@
 //! `no-lock-left-behind`: a lock whose holder has finished or died ends soon enough.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::hash::Hasher;
 
+use litemap::LiteMap;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{
@@ -50,13 +51,13 @@ pub struct LeftBehindMonitor {
     /// The period of each client that has a schedule.
     periods: Vec<Option<Span>>,
     /// The number of the run that each client started last.
-    runs: BTreeMap<ClientId, u32>,
+    runs: LiteMap<ClientId, u32>,
     exercised: bool,
     violated: bool,
     is_left_to_deadlock: bool,
     leftovers: Vec<Leftover>,
     /// The lock whose leftovers have refused each client's current step.
-    refusals: BTreeMap<ClientId, LockId>,
+    refusals: LiteMap<ClientId, LockId>,
     evidence: ViolationLog,
 }
 
@@ -74,7 +75,7 @@ struct Leftover {
     /// Whether a pooler has given the dead holder's session, with the lock, to another client.
     is_back_in_pool: bool,
     /// How many runs in a row each client has skipped because of it.
-    skips: BTreeMap<ClientId, u16>,
+    skips: LiteMap<ClientId, u16>,
     most_skips: u16,
 }
 
@@ -95,12 +96,12 @@ impl LeftBehindMonitor {
             skipped_unlocks: BTreeSet::new(),
             clearances: Clearances::new(header),
             periods: header.clients.iter().map(|client| client.every).collect(),
-            runs: BTreeMap::new(),
+            runs: LiteMap::new(),
             exercised: false,
             violated: false,
             is_left_to_deadlock: false,
             leftovers: Vec::new(),
-            refusals: BTreeMap::new(),
+            refusals: LiteMap::new(),
             evidence: ViolationLog::default(),
         }
     }
@@ -126,7 +127,7 @@ impl LeftBehindMonitor {
                             && self.skipped_unlocks.contains(&(lease.holder, lease.lock)),
                         has_refused: false,
                         is_back_in_pool: false,
-                        skips: BTreeMap::new(),
+                        skips: LiteMap::new(),
                         most_skips: 0,
                     })
                 }

@@ -1,8 +1,9 @@
 //! `no-deadlock`: no lock is held forever, and no client waits for itself or in a cycle.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 
+use litemap::LiteMap;
 use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{
@@ -46,7 +47,7 @@ pub struct NoDeadlockMonitor {
     /// The clients that have been granted a lease without a TTL, and have exchanged no message of their acquire since.
     awaiting_reply: BTreeSet<ClientId>,
     /// How far each holder has come that is acquiring its own lock again.
-    reentries: BTreeMap<ClientId, Reentry>,
+    reentries: LiteMap<ClientId, Reentry>,
     /// The intervals in which a client was waiting for an abandoned lock. They only give violations their start times.
     blocked: ViolationLog,
     evidence: ViolationLog,

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use litemap::LiteMap;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{
@@ -71,7 +72,7 @@ pub(crate) struct AbandonedLeases {
     /// The time of each fault and each failed request, in order.
     disturbances: Vec<Time>,
     /// How each client last left the critical section of each lock.
-    exits: BTreeMap<(ClientId, LockId), LeaveReason>,
+    exits: LiteMap<(ClientId, LockId), LeaveReason>,
     granted_after_crash: BTreeSet<(LockId, GrantId)>,
 }
 

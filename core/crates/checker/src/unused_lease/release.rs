@@ -8,8 +8,7 @@
 //! GET ────1 s────▶ reply ────1 s────▶ DEL ────1 s────┄┄┄┄ delayed by 2 s ┄┄┄┄▶
 //! ```
 
-use std::collections::BTreeMap;
-
+use litemap::LiteMap;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId, NodeId};
 use locklab_history::{
@@ -24,13 +23,13 @@ use crate::transit::{Leg, Message, Route};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Releases {
     /// Each list is in the order of their starts.
-    all: BTreeMap<(ClientId, LockId), Vec<Release>>,
-    open: BTreeMap<Route, OpenTrip>,
+    all: LiteMap<(ClientId, LockId), Vec<Release>>,
+    open: LiteMap<Route, OpenTrip>,
     /// The lock that each client began to release last, unless it has begun an acquire since.
-    releasing: BTreeMap<ClientId, LockId>,
-    slowdowns: BTreeMap<NodeId, Span>,
+    releasing: LiteMap<ClientId, LockId>,
+    slowdowns: LiteMap<NodeId, Span>,
     /// The end of the latest delay of a request on each link. On a connection, later requests wait behind it.
-    delays: BTreeMap<(ClientId, NodeId), Time>,
+    delays: LiteMap<(ClientId, NodeId), Time>,
     /// The end of the history, if more could still have happened.
     cut_off_at: Option<Time>,
 }
@@ -155,7 +154,7 @@ impl Releases {
     /// Ends the trips that the end of the run interrupts. They count as late only by what has held them up so far.
     fn cut_off(&mut self, now: Time) {
         self.cut_off_at = Some(now);
-        self.delays.values_mut().for_each(|end| *end = now.min(*end));
+        self.delays.iter_mut().for_each(|(_, end)| *end = now.min(*end));
         for route in Vec::from_iter(self.open.keys().copied()) {
             self.arrive(route, now);
         }

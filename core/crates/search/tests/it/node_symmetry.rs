@@ -25,8 +25,6 @@ struct Outcome {
 }
 
 impl Sink for Outcome {
-    const ENABLED: bool = true;
-
     fn on_event(&mut self, Event { at, kind }: Event) {
         match kind {
             EventKind::Client { client, event: ClientEvent::Entered { .. } | ClientEvent::Left { .. } } => {

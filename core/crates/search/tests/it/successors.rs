@@ -12,8 +12,6 @@ use locklab_simulator::{FaultDurations, Model, Plan, Sink, StepStatus, TimingPro
 pub struct CheckerSink(pub Checker);
 
 impl Sink for CheckerSink {
-    const ENABLED: bool = true;
-
     fn on_event(&mut self, event: Event) {
         self.0.step(&event);
     }

@@ -117,9 +117,8 @@ impl<B: Backend, S: Sink> World<B, S> {
     ///
     /// `is_race` is set if several machines have, or have had, events at this instant.
     pub(super) fn begin_step(&mut self, item: &Pending, is_race: bool) -> Option<StepStart> {
-        // The step cannot be classified without events, which a disabled sink suppresses. Nor is it independent if
-        // threads share their state.
-        if !S::ENABLED || self.plan.has_threads() || self.may_affect_other_sessions() {
+        // The step is not independent if threads share their state.
+        if self.plan.has_threads() || self.may_affect_other_sessions() {
             return None;
         }
         let adversary = self.adversary.as_mut()?;

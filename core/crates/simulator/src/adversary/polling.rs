@@ -25,7 +25,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         let Pending::Client { client, item, .. } = item else { return };
         let is_running = self.is_running(*client);
         let Some(adversary) = &mut self.adversary else { return };
-        if !S::ENABLED || adversary.profile.polling_reduction_disabled {
+        if adversary.profile.polling_reduction_disabled {
             return;
         }
         match item {

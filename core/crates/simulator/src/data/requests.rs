@@ -43,7 +43,7 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     pub(crate) fn emit_data_request(&mut self, client: ClientId, request: RequestId, body: &ResourceRequest) {
         let ResourceRequest { access, cell, id, .. } = *body;
-        self.emit(|| EventKind::Client { client, event: ClientEvent::ResourceRequest { request, access, cell, id } });
+        self.emit(EventKind::Client { client, event: ClientEvent::ResourceRequest { request, access, cell, id } });
     }
 
     fn transmit_data_request(&mut self, to: Machine, request: DataRequest) {
@@ -116,7 +116,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     pub(crate) fn emit_effects(&mut self) {
         if self.data.versions.has_effects() {
             for effect in self.data.versions_mut().take_effects() {
-                self.emit(|| EventKind::Effect(Arc::new(effect)));
+                self.emit(EventKind::Effect(Arc::new(effect)));
             }
         }
     }

@@ -97,7 +97,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         if self.data.versions.reported(cell) != version {
             self.data.versions_mut().set_reported(cell, version);
             let value = host.map(|host| self.known_value(host, cell).clone());
-            self.emit(|| EventKind::Stored { cell, value });
+            self.emit(EventKind::Stored { cell, value });
         }
     }
 

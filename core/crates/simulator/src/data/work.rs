@@ -24,12 +24,12 @@ impl<B: Backend, S: Sink> World<B, S> {
         };
         self.queue.push(end, Rank::SERVER, Pending::EndOfWork(request.clone()));
         let event = ClientEvent::Work(WorkEvent::Started { part, place: WorkPlace::Database(request.id) });
-        self.emit(|| EventKind::Client { client: request.client, event });
+        self.emit(EventKind::Client { client: request.client, event });
     }
 
     pub(crate) fn end_work(&mut self, request: &DataRequest) {
         let event = ClientEvent::Work(WorkEvent::Stopped { place: WorkPlace::Database(request.id) });
-        self.emit(|| EventKind::Client { client: request.client, event });
+        self.emit(EventKind::Client { client: request.client, event });
     }
 
     /// Ends the work of a request that has been answered, if that was before its time.

@@ -9,6 +9,7 @@
 
 use std::collections::BTreeMap;
 
+use litemap::LiteMap;
 use locklab_history::wire::ClientId;
 use locklab_history::{CellId, ClientEvent, Effect, EffectId, EndReason, Event, EventKind, Header, Outcome};
 
@@ -20,11 +21,11 @@ use crate::{Property, Violation, ViolationKind};
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Copies {
     /// The fill that each cache holds.
-    entries: BTreeMap<CellId, Option<Entry>>,
+    entries: LiteMap<CellId, Option<Entry>>,
     /// For each durable cell, the update whose result the store holds.
-    sources: BTreeMap<CellId, Option<Change>>,
+    sources: LiteMap<CellId, Option<Change>>,
     /// What each client knows of those cells in its current operation.
-    known: BTreeMap<ClientId, Basis>,
+    known: LiteMap<ClientId, Basis>,
     /// What it knew when it last sent each fill. That stays, because a request can arrive late.
     sent: BTreeMap<(ClientId, EffectId), Basis>,
 }
@@ -40,10 +41,10 @@ impl Copies {
     /// Returns `None` unless the run has both a cache and durable data.
     pub fn new(header: &Header) -> Option<Copies> {
         let cells = || (0..=u8::MAX).map(CellId).zip(header.cells().map(|(_, resource)| resource.kind));
-        let entries = BTreeMap::from_iter(cells().filter(|(_, it)| it.is_filled_on_miss()).map(|(id, _)| (id, None)));
-        let sources = BTreeMap::from_iter(cells().filter(|(_, it)| it.is_durable()).map(|(id, _)| (id, None)));
+        let entries = LiteMap::from_iter(cells().filter(|(_, it)| it.is_filled_on_miss()).map(|(id, _)| (id, None)));
+        let sources = LiteMap::from_iter(cells().filter(|(_, it)| it.is_durable()).map(|(id, _)| (id, None)));
         let is_needed = !entries.is_empty() && !sources.is_empty();
-        is_needed.then(|| Copies { entries, sources, known: BTreeMap::new(), sent: BTreeMap::new() })
+        is_needed.then(|| Copies { entries, sources, known: LiteMap::new(), sent: BTreeMap::new() })
     }
 
     /// Processes an event. At the end of the run, returns the outdated entries.

@@ -20,11 +20,11 @@
 
 mod copies;
 
-use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
+use litemap::LiteMap;
 use locklab_history::wire::{ClientId, RequestId};
 use locklab_history::{Access, CellId, ClientEvent, Effect, EffectId, Event, EventKind, Header, Outcome};
 
@@ -38,9 +38,9 @@ use crate::{Property, Violation};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OutdatedReadMonitor {
     /// The clients that have inputs.
-    readers: BTreeMap<ClientId, Reader>,
+    readers: LiteMap<ClientId, Reader>,
     /// For each input, the update whose result the store holds. `None` if no request has stored its value.
-    latest: BTreeMap<CellId, Option<Change>>,
+    latest: LiteMap<CellId, Option<Change>>,
     /// Boxed, because every monitor takes as much room as the largest.
     copies: Option<Box<Copies>>,
     has_acted: bool,
@@ -56,7 +56,7 @@ struct Change {
 }
 
 /// The version of each input that a client has read.
-type Basis = BTreeMap<CellId, u32>;
+type Basis = LiteMap<CellId, u32>;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Reader {

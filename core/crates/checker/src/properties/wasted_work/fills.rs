@@ -15,6 +15,7 @@
 
 use std::collections::BTreeMap;
 
+use litemap::LiteMap;
 use locklab_history::wire::ClientId;
 use locklab_history::{Access, CellId, ClientEvent, Effect, EffectId, Event, EventKind, Header, Outcome};
 
@@ -24,7 +25,7 @@ use crate::{Property, Violation, ViolationKind};
 /// The misses and fills of all caches in a run.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Fills {
-    entries: BTreeMap<CellId, Entry>,
+    entries: LiteMap<CellId, Entry>,
 }
 
 /// Identifies a miss by the number of writes before it.
@@ -35,7 +36,7 @@ struct Miss(u32);
 struct Entry {
     writes: u32,
     /// The miss that each client has seen, until it sends its fill. A write that is sent again finds none here.
-    seen: BTreeMap<ClientId, Miss>,
+    seen: LiteMap<ClientId, Miss>,
     answered: BTreeMap<Miss, Answers>,
 }
 
@@ -64,7 +65,7 @@ impl Fills {
                 return self.entries.get_mut(cell)?.on_fill(before, *client, *cell, *id);
             }
             EventKind::Client { client, event: ClientEvent::Finished { .. } } => {
-                for entry in self.entries.values_mut() {
+                for (_, entry) in self.entries.iter_mut() {
                     entry.seen.remove(client);
                 }
             }
