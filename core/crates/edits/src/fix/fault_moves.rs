@@ -2,6 +2,8 @@
 //!
 //! A script in place of `GET` and `DEL` has no `A.received GET`. The pause then comes at `A.release-executed`.
 
+use std::collections::BTreeMap;
+
 use locklab_history::wire::{ClientId, Command, RequestId};
 use locklab_history::{ClientEvent, Event, EventKind, LockEvent, Phase};
 use locklab_scenario::{Fault, FaultTime, Milestone, Scenario, Trigger};
@@ -129,22 +131,26 @@ fn milestone_of_step(struck: CommandEvent, before: &[Event]) -> Option<FaultTime
 }
 
 fn command_events(events: &[Event]) -> Vec<CommandEvent<'_>> {
-    let mut calls: Vec<(ClientId, &LockEvent)> = Vec::new();
-    let mut sent: Vec<(RequestId, CommandEvent)> = Vec::new();
+    // How many calls each client has begun: those that acquire, and those that release.
+    let mut acquires: BTreeMap<ClientId, usize> = BTreeMap::new();
+    let mut releases: BTreeMap<ClientId, usize> = BTreeMap::new();
+    let mut sent: BTreeMap<(ClientId, RequestId), CommandEvent> = BTreeMap::new();
     let mut found = Vec::new();
     for (position, event) in events.iter().enumerate() {
         let (client, request, stage) = match &event.kind {
             EventKind::Client { client, event: ClientEvent::Lock { event, .. } } => {
-                if matches!(event, LockEvent::Acquiring | LockEvent::Releasing) {
-                    calls.push((*client, event));
+                match event {
+                    LockEvent::Acquiring => *acquires.entry(*client).or_default() += 1,
+                    LockEvent::Releasing => *releases.entry(*client).or_default() += 1,
+                    _ => {}
                 }
                 continue;
             }
             EventKind::Sent { client, request, phase, command, .. } => {
-                let start = if *phase == Phase::Release { LockEvent::Releasing } else { LockEvent::Acquiring };
-                let call = calls.iter().filter(|call| **call == (*client, &start)).count();
-                let (client, phase) = (*client, *phase);
-                sent.push((*request, CommandEvent { position, client, phase, stage: Stage::Sent, command, call }));
+                let calls = if *phase == Phase::Release { &releases } else { &acquires };
+                let (client, phase, call) = (*client, *phase, calls.get(client).copied().unwrap_or(0));
+                let command = CommandEvent { position, client, phase, stage: Stage::Sent, command, call };
+                sent.insert((client, *request), command);
                 (client, *request, Stage::Sent)
             }
             EventKind::Executed { client: Some(client), request: Some(request), .. } => {
@@ -153,8 +159,7 @@ fn command_events(events: &[Event]) -> Vec<CommandEvent<'_>> {
             EventKind::Received { client, request, .. } => (*client, *request, Stage::Received),
             _ => continue,
         };
-        let sending = sent.iter().rfind(|(id, command)| (command.client, *id) == (client, request));
-        found.extend(sending.map(|(_, command)| CommandEvent { position, stage, ..*command }));
+        found.extend(sent.get(&(client, request)).map(|command| CommandEvent { position, stage, ..*command }));
     }
     found
 }
