@@ -4,6 +4,7 @@ mod code;
 mod cycles;
 mod decisions;
 mod features;
+mod harnesses;
 mod imports;
 mod length;
 mod links;
@@ -19,6 +20,7 @@ const RULES: &[Rule] = &[
     crate::messages::check,
     cycles::check,
     decisions::check,
+    harnesses::check,
     imports::check,
     length::check,
     links::check,
