@@ -14,11 +14,9 @@ mod surface;
 use std::env;
 use std::process::ExitCode;
 
-locklab_core::translations!();
+use locklab_allocator as _;
 
-/// Simulations make many small, short-lived allocations, which mimalloc serves faster than the system does.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+locklab_core::translations!();
 
 fn main() -> ExitCode {
     let arguments = env::args_os().skip(1).map(|argument| argument.to_string_lossy().into_owned());

@@ -9,6 +9,7 @@ use std::path::Path;
 
 use expect_test::expect_file;
 use libtest_mimic::{Arguments, Trial};
+use locklab_allocator as _;
 use locklab_core::checker::{METRICS, Report, check};
 use locklab_core::choices::Choices;
 use locklab_core::history::EndReason;

@@ -18,6 +18,4 @@ mod support;
 mod teach;
 mod view;
 
-/// The CLI's allocator. The searches in these tests spend a fifth of their time in the system's.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+use locklab_allocator as _;

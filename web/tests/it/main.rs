@@ -36,6 +36,7 @@ mod work;
 mod work_model;
 mod worker;
 
+use locklab_allocator as _;
 use locklab_web::{Action, App, AppProperties, Chosen, NewFault, SearchAction, SlideAction, State};
 
 /// The start of a lesson's handout, which only a printer shows.

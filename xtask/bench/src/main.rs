@@ -17,15 +17,12 @@ use std::fs;
 use std::path::PathBuf;
 
 use anyhow::{Context, bail};
+use locklab_allocator as _;
 use serde::Serialize;
 
 use machine::Machine;
 
 locklab_core::translations!();
-
-/// The allocator that the CLI uses. It applies to stateright too.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// The results of the native benchmarks, as written by `--json`.
 #[derive(Clone, Debug, Serialize)]

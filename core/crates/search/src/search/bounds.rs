@@ -164,28 +164,3 @@ fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> 
     let fixed = durations.iter().filter(|(class, _)| allows(*class));
     general.into_iter().flatten().chain(fixed.map(|(class, duration)| Bound::FixedDuration(class, duration))).collect()
 }
-
-#[cfg(test)]
-mod tests {
-    use locklab_scenario::{Scenario, library, set};
-
-    use super::*;
-    use crate::Search;
-
-    fn gc_pause(setting: &str) -> Scenario {
-        let text = set(library::find("expiry/gc-pause").unwrap().text, setting).unwrap();
-        Scenario::parse("gc-pause", &text).unwrap()
-    }
-
-    fn search_bounds(scenario: &Scenario, lock: &str) -> Vec<Bound> {
-        let budget = FaultBudget::default().with(FaultClass::Pause, 1);
-        Search::new(scenario, locklab_locks::find(lock).unwrap(), budget, &[]).unwrap().bounds()
-    }
-
-    #[test]
-    fn warns_if_the_timing_profile_is_truncated() {
-        let warns = |setting| search_bounds(&gc_pause(setting), "token-lua").contains(&Bound::ProfileStepsTruncated);
-        assert!(warns("retry=1ms"));
-        assert!(!warns("retry=1s"));
-    }
-}

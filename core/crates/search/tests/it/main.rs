@@ -14,15 +14,12 @@ mod symmetry;
 mod timers;
 mod unmerged;
 
+use locklab_allocator as _;
 use locklab_checker::{Property, check};
 use locklab_history::time::Time;
-use locklab_scenario::{Scenario, library};
+use locklab_scenario::{Scenario, library, set};
 use locklab_search::{Bound, Search, SearchAnswer, SearchProgress};
 use locklab_simulator::parse_budget;
-
-/// The CLI's allocator. With the system's, a search takes a fifth longer.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// A scenario for locks that require a TTL in whole seconds.
 const SECONDS: &str = r#"
@@ -47,6 +44,18 @@ events = ["A.acquired"]
 
 /// Two clients and a short lease, which keeps the state space small.
 const SMALL: &str = include_str!("small.toml");
+
+#[test]
+fn warns_if_the_timing_profile_is_truncated() {
+    let warns = |setting| {
+        let text = set(library::find("expiry/gc-pause").unwrap().text, setting).unwrap();
+        let scenario = Scenario::parse("gc-pause", &text).unwrap();
+        let (lock, budget) = (locklab_locks::find("token-lua").unwrap(), parse_budget("pause").unwrap());
+        Search::new(&scenario, lock, budget, &[]).unwrap().bounds().contains(&Bound::ProfileStepsTruncated)
+    };
+    assert!(warns("retry=1ms"));
+    assert!(!warns("retry=1s"));
+}
 
 #[test]
 #[ignore = "slow; run by cargo xtask test slow"]
