@@ -11,6 +11,9 @@ use crate::test;
 /// Runs the quick and slow suites, rewriting golden files instead of comparing against them.
 pub fn bless(shell: &Shell) -> anyhow::Result<()> {
     let _update = shell.push_env("UPDATE_EXPECT", "1");
+    // These tests write their files only if they try all of their inputs.
+    let sampled = ["--test", "it", "--", "--ignored", "lock_review::corpus::", "one_advice::run_and_review_agree"];
+    test::optimized(shell).args(sampled).env(test::FULL_TIER, "1").run()?;
     test::quick(shell)?;
     test::slow(shell)?;
     println!("Review the changes with `git diff` before you commit them.");
@@ -29,7 +32,7 @@ pub fn screenshots(shell: &Shell, flags: &Screenshots) -> anyhow::Result<()> {
 /// Reviews the corpus, and prints how many locks get their expected findings.
 pub fn corpus(shell: &Shell) -> anyhow::Result<()> {
     let args = ["--test", "it", "--", "--ignored", "--nocapture", "lock_review::corpus::"];
-    Ok(test::optimized(shell).args(args).run()?)
+    Ok(test::optimized(shell).args(args).env(test::FULL_TIER, "1").run()?)
 }
 
 /// Runs the fuzz tests with more iterations. Their profile keeps overflow checks.

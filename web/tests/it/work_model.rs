@@ -208,5 +208,6 @@ fn play(seed: u8) {
 
 #[test]
 fn no_sequence_of_gestures_loses_work_or_keeps_an_earlier_choice() {
-    (0..20).for_each(play);
+    let seeds = if std::env::var_os("LOCKLAB_TEST_ALL").is_some() { 20 } else { 6 };
+    (0..seeds).for_each(play);
 }

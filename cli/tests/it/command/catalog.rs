@@ -59,6 +59,7 @@ fn a_word_searches_all_entries_of_a_topic() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_libraries_and_stores_of_the_guides_lead_to_what_to_write() {
     for (name, expected) in [
         ("@Transactional", "`commit`"),
@@ -81,6 +82,7 @@ fn the_libraries_and_stores_of_the_guides_lead_to_what_to_write() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn explain_names_the_version_that_was_read() {
     let variants = ["fair", "read-write", "multi", "fenced", "spin"].map(|it| (format!("redisson-{it}"), "4.8.0"));
     let others = [("redis-py-no-ttl", "8.2.1"), ("lock4j", "2.2.7"), ("bullmq", "6.9.0")];

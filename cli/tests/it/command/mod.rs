@@ -104,5 +104,10 @@ pub const GC_PAUSE: &str = "scenarios/expiry/gc-pause.toml";
 
 /// Returns the costly inputs that a test tries: all of them under `cargo xtask test --all`, and otherwise every third.
 pub fn sample<T>(inputs: impl IntoIterator<Item = T>) -> impl Iterator<Item = T> {
-    inputs.into_iter().step_by(if std::env::var_os("LOCKLAB_TEST_ALL").is_some() { 1 } else { 3 })
+    inputs.into_iter().step_by(if is_full_tier() { 1 } else { 3 })
+}
+
+/// Returns whether the tests run under `cargo xtask test --all`.
+pub fn is_full_tier() -> bool {
+    std::env::var_os("LOCKLAB_TEST_ALL").is_some()
 }

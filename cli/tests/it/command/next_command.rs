@@ -44,6 +44,7 @@ fn assert_shows(args: &[&str], fixed: &str) {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_next_command_of_a_main_scenario_shows_its_fix() {
     let mut fixes = 0;
     for name in MAIN_SCENARIOS {

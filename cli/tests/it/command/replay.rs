@@ -29,6 +29,7 @@ fn replay_code_embeds_a_custom_scenario() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_code_in_a_report_has_neither_the_comments_nor_the_folder() {
     use locklab_core::replay::ReplayCode;
     let folder = tempfile::Builder::new().prefix("secret").tempdir().unwrap();

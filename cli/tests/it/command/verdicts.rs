@@ -7,7 +7,7 @@ use locklab_core::scenario::library;
 use locklab_core::time::{Span, Time};
 use rayon::prelude::*;
 
-use super::locklab;
+use super::{is_full_tier, locklab};
 
 /// The label, the JSON value, the exit code and the JUnit element of each verdict, as `docs/reports.md` gives them.
 const VERDICTS: [(&str, &str, i32, Option<&str>); 7] = [
@@ -84,7 +84,8 @@ fn check_label(text: &str) -> &'static str {
 #[test]
 #[ignore = "slow; run by cargo xtask test slow"]
 fn label_json_and_exit_code_agree() {
-    let scenarios = Vec::from_iter(built_in_scenarios().chain((0..150).map(random_scenario)));
+    let random = if is_full_tier() { 150 } else { 40 };
+    let scenarios = Vec::from_iter(built_in_scenarios().chain((0..random).map(random_scenario)));
     let labels: Vec<&str> = scenarios.par_iter().map(|text| check_label(text)).collect();
     for (label, ..) in VERDICTS {
         assert!(labels.contains(&label), "no run is labelled {label}");
@@ -154,8 +155,9 @@ fn check_sentence(sentence: &str, history: &History) -> Vec<&'static str> {
 
 #[test]
 #[ignore = "slow; run by cargo xtask test slow"]
-fn the_history_bears_out_every_sentence() {
-    let scenarios = Vec::from_iter(built_in_scenarios().chain((0..1000).map(random_scenario)));
+fn the_history_confirms_every_sentence() {
+    let random = if is_full_tier() { 1000 } else { 250 };
+    let scenarios = Vec::from_iter(built_in_scenarios().chain((0..random).map(random_scenario)));
     let check = |text: &String| {
         let result = api::run(&RunSpec::new(ScenarioSource::new(text, text))).unwrap();
         let run = result.checked().unwrap();

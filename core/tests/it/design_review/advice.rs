@@ -10,6 +10,7 @@ use locklab_core::sweep::FailureMode;
 
 use crate::design_review::designs::{ORDERS, scenario};
 use crate::design_review::search::{assert_answers, best_under, design, edits, file, review, system, text, with_crash};
+use crate::support::sample;
 
 fn assert_files<const N: usize>(cases: [(&str, Expect); N]) {
     assert_answers(cases.map(|(name, answer)| (Scenario::parse(name, &file(name)).unwrap(), answer)));
@@ -22,7 +23,7 @@ fn request(scenario: &Scenario, only: FailureMode) -> DesignRequest {
 #[test]
 #[ignore = "slow; run by cargo xtask test slow"]
 fn no_search_of_a_starter_itself_is_cut_short() {
-    for starter in Starter::all() {
+    for starter in sample(Starter::all()) {
         let report = review_design(&DesignRequest::new(RunSpec::from(&starter.harmful.scenario()))).unwrap();
         assert!(report.current().cells.iter().all(|cell| !cell.is_search_cut_short), "{}", text(&report));
     }
@@ -240,7 +241,7 @@ fn an_abandoned_claim_is_harm_even_if_the_work_may_be_repeated() {
 #[test]
 #[ignore = "slow; run by cargo xtask test slow"]
 fn the_review_of_a_repaired_lock_finds_no_defect() {
-    for name in [
+    for name in sample([
         "setnx-unchecked",
         "setnx-del",
         "setnx-expire",
@@ -249,7 +250,7 @@ fn the_review_of_a_repaired_lock_finds_no_defect() {
         "get-then-del",
         "constant-token",
         "watchdog-naive",
-    ] {
+    ]) {
         let text =
             LockRepair::of(&system(&scenario(&format!("lock.kind={name}")))).expect(name).lock.source.to_string();
         let request =

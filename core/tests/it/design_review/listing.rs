@@ -15,6 +15,7 @@ use locklab_core::view::document::{Document, Extent};
 
 use crate::design_review::designs::scenario;
 use crate::design_review::search::offered_edits;
+use crate::support::sample;
 
 const DAILY_JOB: &str = "resource.kind=job ; resource.name=report ; wait=0s ; A.every=24h ; A.runs=2";
 const ITEM: &str = "resource.kind=job ; resource.name=invoice ; A.skip_if_done=true ; B.skip_if_done=true";
@@ -101,6 +102,7 @@ fn assert_agrees(current: &Design, design: &Design) {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_second_diff_starts_from_what_the_first_has_left() {
     for (settings, steps) in [
         (&*format!("{DAILY_JOB} ; kind=none"), "2s, call"),
@@ -269,7 +271,7 @@ fn an_edit_of_a_lock_has_the_names_of_its_library() {
 #[ignore = "slow; run by cargo xtask test slow"]
 fn every_edit_shows_in_the_listing() {
     let mut hidden = Vec::new();
-    for built_in in library::all() {
+    for built_in in sample(library::all()) {
         let current = system(built_in.scenario().clone());
         if current.writers().next().is_none() {
             continue;

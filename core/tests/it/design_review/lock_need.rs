@@ -16,8 +16,7 @@ use proptest::test_runner::TestRunner;
 
 use crate::design_review::designs::scenario;
 use crate::design_review::search::{design, finish_stage, system};
-use crate::support::pick;
-use crate::support::random_inputs;
+use crate::support::{is_full_tier, pick, sample};
 
 const VERSION: &str = "guard=version ; on_write_rejected=retry";
 const LEDGER: &str = "resource.kind=ledger ; resource.minimum=none";
@@ -211,7 +210,7 @@ fn a_server_that_has_lost_its_data_is_back_for_the_last_delivery() {
 #[ignore = "slow; run by cargo xtask test slow"]
 fn a_job_gets_the_same_verdict_with_the_stand_in_as_with_its_real_lock() {
     let mut outcomes = BTreeSet::new();
-    for (wait, redelivery) in [("0s", "4s"), ("0s", "10s"), ("3s", "2s"), ("10s", "4s")] {
+    for (wait, redelivery) in sample([("0s", "4s"), ("0s", "10s"), ("3s", "2s"), ("10s", "4s")]) {
         let design = consumer(CONSUMERS[1], wait, redelivery);
         let (real, stand_in) = (harms_without_stand_in(&design, &[]), harms(&design, &[]));
         assert_eq!(real, stand_in, "{}", design.to_toml());
@@ -235,7 +234,8 @@ fn a_report_names_a_fault_of_the_file_that_was_not_searched() {
 fn no_failure_of_the_real_lock_damages_a_random_design_that_does_not_need_it() {
     let runner = &mut TestRunner::deterministic();
     let (mut passed, mut damaged_in_runs, mut damaged_in_search) = (0, 0, 0);
-    for _ in 0..random_inputs(60) {
+    let designs = if is_full_tier() { 60 } else { 8 };
+    for _ in 0..designs {
         let design = random_design(runner);
         let (run, is_refuted) = (damaging_run(&design, runner), search_finds_damage(&design));
         if can_lose_lock(&design) {
@@ -245,7 +245,7 @@ fn no_failure_of_the_real_lock_damages_a_random_design_that_does_not_need_it() {
         damaged_in_runs += usize::from(run.is_some());
         damaged_in_search += usize::from(is_refuted);
     }
-    let enough = random_inputs(15);
+    let enough = designs / 4;
     assert!(passed >= enough && damaged_in_search >= enough, "{passed} passed and {damaged_in_search} were damaged");
     assert!(damaged_in_runs * 2 >= damaged_in_search, "the runs are too weak: they damaged {damaged_in_runs}");
 }

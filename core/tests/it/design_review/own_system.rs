@@ -88,6 +88,7 @@ fn a_message_that_another_worker_does_later_is_no_repeat() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_message_that_is_lost_to_a_rejection_or_to_an_endless_wait_gets_that_cause() {
     let rejected = ["on_write_rejected=stop", "redeliver_after=30s", "resource.idempotency_key=true"];
     let review = review_under(FailureMode::Pause, with(input!("ignored-row-count"), &rejected));
@@ -217,6 +218,7 @@ fn a_message_fault_strikes_a_read_too() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn one_stated_fault_without_an_effect_leaves_a_design_unjudged() {
     let review = |settings| review_under(FailureMode::Pause, with(input!("ineffective-fault"), settings));
     assert!(summary(&review(&[])).starts_with("Not judged: a fault in your file never took effect (an operator"));

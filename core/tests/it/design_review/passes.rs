@@ -149,6 +149,7 @@ fn without_work_under_the_lock(settings: &[&str]) -> Scenario {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn work_before_the_lock_hides_no_harm() {
     let report = review(&without_work_under_the_lock(&[]), &[]);
     for row in [FaultRow::SlowWork, FaultRow::LostKey, FaultRow::Clock] {

@@ -77,6 +77,7 @@ fn an_insert_before_the_update_of_its_parent_is_safe_in_mysql_only_without_a_for
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn mysql_is_advised_no_function_of_postgresql() {
     let pooled = review(with(input!("mysql-xact-advice"), &[]));
     assert!(pooled.remedies.len() == 1 && text(&pooled).contains("FOR UPDATE"), "{}", text(&pooled));

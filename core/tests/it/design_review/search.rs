@@ -14,6 +14,7 @@ use locklab_core::sweep::FailureMode;
 use locklab_core::view::document::{Document, Extent};
 
 use crate::design_review::designs::scenario;
+use crate::support::sample;
 
 const DEPOSIT: &str = "resource.kind=ledger ; stored_in=postgresql ; resource.minimum=none";
 const SALE: &str = "resource.kind=stock ; initial=1 ; stored_in=postgresql";
@@ -196,7 +197,7 @@ fn designs_that_once_got_wrong_advice_get_their_fix() {
 #[ignore = "slow; run by cargo xtask test slow"]
 fn every_design_that_is_not_exactly_once_is_repaired() {
     let locked = |steps: &str, settings: &[&str]| design(&format!("lock, {steps}, unlock"), settings);
-    assert_answers([
+    assert_answers(sample([
         (locked("read, 1s, write", &[DEPOSIT]), expect!["AtRisk atomic"]),
         (locked("read, 1s, write", &[DEPOSIT, VERSION, REDELIVERY]), expect!["Broken write-key"]),
         (locked("1s, atomic", &[DEPOSIT, REDELIVERY]), expect!["Broken write-key"]),
@@ -214,7 +215,7 @@ fn every_design_that_is_not_exactly_once_is_repaired() {
         ),
         (with_crash(locked("1s, atomic, call", &[SALE])), expect!["Broken redelivery write-key call-key"]),
         (locked("1s, atomic, call", &[SALE, CALL_KEY, REDELIVERY]), expect!["AtRisk write-key"]),
-    ]);
+    ]));
 }
 
 #[test]

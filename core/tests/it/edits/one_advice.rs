@@ -12,7 +12,7 @@ use locklab_core::scenario::{Scenario, Starter, library, set};
 use locklab_core::sweep::FailureMode;
 
 use crate::design_review::search::{self, answer, design, edits, file, review_through, system, text};
-use crate::support::is_full_tier;
+use crate::support::{assert_golden_has, is_full_tier};
 
 /// Returns the edits that a run advises.
 fn fix_of_run(scenario: &Scenario) -> Vec<String> {
@@ -46,7 +46,7 @@ fn advised_scenarios() -> Vec<(String, Scenario)> {
 #[ignore = "slow; run by cargo xtask test slow"]
 fn run_and_review_agree_on_the_main_scenarios_and_the_starters() {
     let mut table = format!("{:42}{:32}{:11}{:11}remedies of the review\n", "scenario", "run", "verdict", "written");
-    for (name, scenario) in advised_scenarios().into_iter().step_by(if is_full_tier() { 1 } else { 4 }) {
+    for (name, scenario) in advised_scenarios().into_iter().step_by(if is_full_tier() { 1 } else { 8 }) {
         let of_run = fix_of_run(&scenario);
         table += &format!("{name:42}{:32}", if of_run.is_empty() { "-".to_owned() } else { of_run.join(" ") });
         if system(&scenario).writers().next().is_none() {
@@ -63,17 +63,8 @@ fn run_and_review_agree_on_the_main_scenarios_and_the_starters() {
             table += "  (the review writes another remedy)\n";
         }
     }
-    let golden = expect_file!["one_advice.golden"];
-    if is_full_tier() {
-        golden.assert_eq(&table);
-    } else {
-        let known = golden.data();
-        let changed = Vec::from_iter(table.lines().filter(|line| !known.lines().any(|it| it == *line)));
-        assert!(
-            changed.is_empty(),
-            "{changed:#?}\nTo accept that, run this test with LOCKLAB_TEST_ALL=1 UPDATE_EXPECT=1."
-        );
-    }
+    let lines = Vec::from_iter(table.split_inclusive('\n').map(str::to_owned));
+    assert_golden_has(&expect_file!["one_advice.golden"], &lines);
 }
 
 #[test]

@@ -104,6 +104,7 @@ fn history(result: &RunResult) -> &History {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn a_stored_code_opens_and_warns_only_if_its_run_has_changed() {
     let mut unexpected = Vec::new();
     for release in RELEASES {

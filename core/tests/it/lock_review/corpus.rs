@@ -24,6 +24,7 @@ use locklab_core::explain::CauseKind;
 use locklab_core::lock_review::{Fencing, FindingClass, ReviewExtent, ReviewJob, ReviewReport, ReviewRequest};
 
 use super::{assert_none, definition, keys};
+use crate::support::{assert_golden_has, sample};
 
 fn header<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     text.lines().find_map(|line| line.strip_prefix("# ")?.strip_prefix(name)?.strip_prefix(':'))
@@ -79,14 +80,18 @@ fn unreported_harm(report: &ReviewReport) -> Vec<String> {
     omissions
 }
 
-/// Reviews the locks in a folder, and checks their findings and the suggested edits.
 #[expect(clippy::disallowed_methods, reason = "the test reads its inputs from files")]
-fn check(folder: &str) {
+fn files(folder: &str) -> BTreeSet<PathBuf> {
     let root = format!("{}/tests/{folder}", env!("CARGO_MANIFEST_DIR"));
-    let paths: BTreeSet<PathBuf> = fs::read_dir(&root).unwrap().map(|file| file.unwrap().path()).collect();
+    fs::read_dir(root).unwrap().map(|file| file.unwrap().path()).collect()
+}
+
+/// Reviews these locks of a folder, checks their findings, and returns the suggested edits.
+#[expect(clippy::disallowed_methods, reason = "the test reads its inputs from files")]
+fn check(folder: &str, paths: BTreeSet<PathBuf>) -> Vec<String> {
     let mut right = 0;
     let mut surprises = Vec::new();
-    let mut edits = String::new();
+    let mut edits = Vec::new();
     for path in &paths {
         let name = path.file_name().unwrap().display();
         let text = fs::read_to_string(path).unwrap();
@@ -107,22 +112,23 @@ fn check(folder: &str) {
         surprises.extend(warnings.map(|found| format!("{folder}/{name}: found Warnings: {found}")));
         for defect in report.findings_of(FindingClass::Defect) {
             let edit = defect.patch.as_deref().unwrap_or("Advice only.\n");
-            edits += &format!("=== {name} {}\n{edit}", defect.key());
+            edits.push(format!("=== {name} {}\n{edit}", defect.key()));
         }
     }
     println!("{folder}: {right} of {} right", paths.len());
     assert_none(surprises);
-    expect_file![format!("{root}.diff")].assert_eq(&edits);
+    edits
 }
 
 #[test]
 #[ignore = "slow; run by cargo xtask test slow"]
 fn every_lock_gets_its_expected_findings() {
-    check("corpus");
+    let edits = check("corpus", sample(files("corpus")).collect());
+    assert_golden_has(&expect_file!["../../corpus.diff"], &edits);
 }
 
 #[test]
 #[ignore = "slow; run by cargo xtask test slow"]
 fn an_edit_changes_only_the_mistake() {
-    check("fixes");
+    expect_file!["../../fixes.diff"].assert_eq(&check("fixes", files("fixes")).concat());
 }

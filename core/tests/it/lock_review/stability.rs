@@ -11,6 +11,7 @@ use locklab_core::time::Span;
 use super::generator::{ACQUIRES, Lock, RELEASES, RENEWALS, Spelling};
 use super::{assert_none, keys, review};
 use crate::support;
+use crate::support::sample;
 
 /// Returns two complementary spellings, so that every lock gets every rewrite, each lock in another combination.
 fn spellings(number: usize) -> [Spelling; 2] {
@@ -33,7 +34,7 @@ fn spellings(number: usize) -> [Spelling; 2] {
 #[test]
 #[ignore = "slow; run by cargo xtask test slow"]
 fn findings_do_not_depend_on_the_spelling() {
-    assert_none(Lock::singles().enumerate().flat_map(|(number, lock)| {
+    assert_none(sample(Lock::singles().enumerate()).flat_map(|(number, lock)| {
         let findings = move |spelling| {
             let report = review(&lock.request(spelling), ReviewExtent::Coverage);
             [FindingClass::Defect, FindingClass::Warning].map(|class| keys(&report, class))

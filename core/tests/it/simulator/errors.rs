@@ -12,9 +12,10 @@ use crate::support::{pick, random_inputs, run, scenario};
 const A: ClientId = ClientId(0);
 const UNLOCKS: [&str; 3] = ["unlock", "unlock on=success", "unlock on=error"];
 
+/// The time limit ends a run in which a skipped unlock leaves the watchdog renewing.
 fn program(steps: &[&str], more: &str) -> Scenario {
     let text = format!(
-        "title = 'Errors'\nlock.kind = 'redisson'\nresource.kind = 'ledger'\n[[client]]\nname = 'A'\nsteps = {steps:?}\n{more}"
+        "title = 'Errors'\ntime_limit = '1m'\nlock.kind = 'redisson'\nresource.kind = 'ledger'\n[[client]]\nname = 'A'\nsteps = {steps:?}\n{more}"
     );
     scenario("errors", &text)
 }

@@ -121,6 +121,7 @@ fn outline(history: &History) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn skipped_attempts_change_no_grant_no_effect_and_no_verdict() {
     let (mut random, inputs, mut shortened) = (Choices::seeded(1), support::random_inputs(600), 0);
     for _ in 0..inputs {

@@ -2,6 +2,7 @@
 
 pub mod history_builder;
 
+use expect_test::ExpectFile;
 use locklab_core::choices::Choices;
 use locklab_core::locks;
 use locklab_core::scenario::Scenario;
@@ -33,6 +34,16 @@ pub fn random_inputs(full: usize) -> usize {
 /// Returns the costly inputs that a test tries: all of them under `cargo xtask test --all`, and otherwise every third.
 pub fn sample<T>(inputs: impl IntoIterator<Item = T>) -> impl Iterator<Item = T> {
     inputs.into_iter().step_by(if is_full_tier() { 1 } else { 3 })
+}
+
+/// Compares a golden file with the `parts` that a [`sample`] of inputs gave. Only the full tier can update the file.
+pub fn assert_golden_has(golden: &ExpectFile, parts: &[String]) {
+    if is_full_tier() {
+        return golden.assert_eq(&parts.concat());
+    }
+    let known = golden.data();
+    let changed = Vec::from_iter(parts.iter().filter(|part| !known.contains(*part)).map(String::as_str)).concat();
+    assert!(changed.is_empty(), "{changed}\nTo accept that, run `cargo xtask bless`.");
 }
 
 /// Returns whether the tests run under `cargo xtask test --all`.

@@ -151,6 +151,7 @@ fn random_scenario(seed: u64, random: &mut TestRng) -> String {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_table_of_a_random_scenario_has_the_accesses_of_its_harm() {
     let seeds = support::random_inputs(1_200);
     let mut random = TestRng::deterministic_rng(RngAlgorithm::default());

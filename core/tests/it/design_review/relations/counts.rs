@@ -121,6 +121,7 @@ fn check(runs: impl Iterator<Item = CheckedRun>, least: usize) {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_counts_in_the_headlines_of_the_built_in_scenarios_are_those_of_their_histories() {
     check(library::all().iter().filter_map(|built_in| faults::run(&built_in.scenario())), 20);
 }

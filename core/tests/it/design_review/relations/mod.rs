@@ -69,6 +69,7 @@ fn the_relations_hold_in_the_second_part_of_the_designs() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test slow"]
 fn the_generator_writes_every_kind_of_design() {
     let files = Vec::from_iter((0..300).map(|seed| Template::random(&mut Dice::new(seed)).file(Spelling::PLAIN)));
     let kinds = ["register", "ledger", "stock", "status", "rows", "cache", "job", "work"];
@@ -123,7 +124,7 @@ fn check_part(part: usize) {
 #[expect(clippy::disallowed_methods, reason = "this repeats a failure of the test")]
 fn seeds() -> Vec<(u64, bool)> {
     let Ok(stated) = std::env::var("LOCKLAB_SEEDS") else {
-        let (designs, shares) = if is_full_tier() { (300, 300) } else { (40, 20) };
+        let (designs, shares) = if is_full_tier() { (300, 300) } else { (20, 12) };
         return (0..designs).map(|seed| (seed, seed < shares)).collect();
     };
     let range = |part: &str| match part.split_once("..") {

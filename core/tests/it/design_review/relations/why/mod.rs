@@ -157,7 +157,7 @@ pub fn contradiction(run: &CheckedRun) -> Option<String> {
 }
 
 /// Checks the failures among `runs`. Nearly all of them must have a *Why*, or it would be easy to be right.
-fn assert_borne_out(runs: impl IntoIterator<Item = CheckedRun>, least: usize) {
+fn assert_confirmed(runs: impl IntoIterator<Item = CheckedRun>, least: usize) {
     let failures = Vec::from_iter(runs.into_iter().filter(|run| run.report.run_verdict.is_failure()));
     let contradictions = String::from_iter(failures.iter().filter_map(contradiction));
     assert!(contradictions.is_empty(), "{contradictions}");
@@ -197,12 +197,13 @@ pub fn random_attacks(designs: usize) -> impl Iterator<Item = Scenario> {
 }
 
 #[test]
-fn why_is_borne_out_in_each_built_in_scenario() {
-    assert_borne_out(library::all().iter().filter_map(|built_in| faults::run(&built_in.scenario())), 80);
+#[ignore = "slow; run by cargo xtask test slow"]
+fn why_is_confirmed_in_each_built_in_scenario() {
+    assert_confirmed(library::all().iter().filter_map(|built_in| faults::run(&built_in.scenario())), 80);
 }
 
 #[test]
-fn why_is_borne_out_if_the_lock_is_lost_at_any_step() {
+fn why_is_confirmed_if_the_lock_is_lost_at_any_step() {
     let text = "title = 'T'\nnetwork.latency = '1ms'\nclient = [\
         { name = 'A', starts = '2s', steps = ['lock', '1s', 'unlock'] }, { name = 'B', steps = ['lock', '1s', 'unlock'] }]";
     let runs = ["setnx-expire", "token-lua", "redisson", "advisory-lock"].into_iter().flat_map(|lock| {
@@ -214,19 +215,19 @@ fn why_is_borne_out_if_the_lock_is_lost_at_any_step() {
         ];
         losses.into_iter().flat_map(move |loss| faults::at_each_step(&file, &loss))
     });
-    assert_borne_out(runs.filter_map(|attack| faults::run(&attack)), 20);
+    assert_confirmed(runs.filter_map(|attack| faults::run(&attack)), 20);
 }
 
 #[test]
 #[ignore = "slow; run by cargo xtask test slow"]
-fn why_is_borne_out_in_random_runs() {
+fn why_is_confirmed_in_random_runs() {
     let runs = random_attacks(random_inputs(400)).filter_map(|attack| faults::run(&attack));
-    assert_borne_out(runs, 100);
+    assert_confirmed(runs, 100);
 }
 
 #[test]
 #[ignore = "slow; run by cargo xtask test slow"]
-fn why_is_borne_out_in_the_examples_of_searches() {
+fn why_is_confirmed_in_the_examples_of_searches() {
     let classes = [FaultClass::Pause, FaultClass::Crash, FaultClass::Delay, FaultClass::DropReply, FaultClass::Evict];
     let locks = ["setnx-del", "setnx-expire", "set-nx-ex", "token-lua"];
     let runs = locks.into_iter().flat_map(|lock| classes.map(|class| (lock, class))).flat_map(|(lock, class)| {
@@ -243,7 +244,7 @@ fn why_is_borne_out_in_the_examples_of_searches() {
         let replays = report.counterexamples().map(|(_, example)| example.replay(&spec.scenario).unwrap());
         Vec::from_iter(replays.filter_map(|result| result.checked().cloned()))
     });
-    assert_borne_out(runs, 20);
+    assert_confirmed(runs, 20);
 }
 
 #[test]
