@@ -2,6 +2,8 @@
 
 use locklab_core::i18n::Language;
 
+use crate::tier::is_full_tier;
+
 /// The window size, color scheme and language to emulate.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Appearance {
@@ -36,17 +38,20 @@ pub enum Scheme {
 }
 
 impl Appearance {
-    /// Returns appearances that have every pair of a size (desktop or phone), a color scheme and a language.
+    /// Returns appearances that have each size (desktop or phone), color scheme and language.
     ///
-    /// The layout depends on the size and the language, and the contrast on the size and the scheme.
-    pub fn pairwise() -> [Appearance; 4] {
-        [
-            (Size::Desktop, Scheme::Light, Language::English),
-            (Size::Desktop, Scheme::Dark, Language::Chinese),
-            (Size::Phone, Scheme::Light, Language::Chinese),
-            (Size::Phone, Scheme::Dark, Language::English),
-        ]
-        .map(|(size, scheme, language)| Appearance { size, scheme, language })
+    /// Under `cargo xtask test --all`, they have every pair of those: the layout depends on the size and the language,
+    /// and the contrast on the size and the scheme.
+    pub fn varied() -> Vec<Appearance> {
+        let mut settings = vec![(Size::Desktop, Scheme::Light, Language::English)];
+        if is_full_tier() {
+            settings.push((Size::Desktop, Scheme::Dark, Language::Chinese));
+            settings.push((Size::Phone, Scheme::Light, Language::Chinese));
+            settings.push((Size::Phone, Scheme::Dark, Language::English));
+        } else {
+            settings.push((Size::Phone, Scheme::Dark, Language::Chinese));
+        }
+        settings.into_iter().map(|(size, scheme, language)| Appearance { size, scheme, language }).collect()
     }
 
     /// Returns a name for use in file names, such as `phone-dark-zh`.

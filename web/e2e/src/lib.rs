@@ -8,6 +8,7 @@ mod page;
 mod process;
 mod server;
 mod session;
+mod tier;
 
 pub use appearance::{Appearance, Scheme, Size};
 pub use browser::{Browser, INSECURE_HOST};
@@ -16,3 +17,4 @@ pub use page::{Page, visit, visit_for_benchmark, visit_in_firefox, visit_in_webk
 pub use server::{PageServer, StaticServer, locklab_binary};
 pub use session::with_browser;
 pub use thirtyfour::{By, Key, WebElement, extensions::query::ElementQueryable};
+pub use tier::sample;

@@ -23,7 +23,7 @@ pub async fn ensure_accessible(page: &Page<'_>, context: &str) -> anyhow::Result
 #[test]
 fn run_view_passes_axe() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
-        for appearance in Appearance::pairwise() {
+        for appearance in Appearance::varied() {
             page.browser().emulate(appearance).await?;
             page.open(&format!("?lang={}", appearance.language.tag())).await?;
             ensure_accessible(page, &appearance.name()).await?;
@@ -58,7 +58,7 @@ fn run_view_passes_axe() -> anyhow::Result<()> {
 #[test]
 fn lessons_and_game_pass_axe() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
-        for appearance in Appearance::pairwise() {
+        for appearance in Appearance::varied() {
             page.browser().emulate(appearance).await?;
             if appearance.size == Size::Phone {
                 page.browser().set_width(360).await?;

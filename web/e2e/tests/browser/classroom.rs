@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use locklab_e2e::{
-    Appearance, By, ElementQueryable, INSECURE_HOST, Language, Page, StaticServer, visit, visit_in_firefox,
+    Appearance, By, ElementQueryable, INSECURE_HOST, Language, Page, StaticServer, sample, visit, visit_in_firefox,
 };
 use serde_json::json;
 use thirtyfour::Key;
@@ -114,7 +114,7 @@ fn the_answers_of_each_handout_are_its_last_page() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         let mut too_long = Vec::new();
         for language in ["en", "zh"] {
-            for chapter in locklab_web::STORY.iter().chain(locklab_web::COURSE.iter()) {
+            for chapter in sample(locklab_web::STORY.iter().chain(locklab_web::COURSE.iter())) {
                 page.open(&format!("?lang={language}#lessons/{}", chapter.stem)).await?;
                 page.query(By::XPath(format!(
                     "//article[contains(@class, 'handout')]/h2[. = \"{}\"]",

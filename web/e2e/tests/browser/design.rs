@@ -53,7 +53,7 @@ fn the_readmes_question_is_answered_and_shared_in_eight_actions() -> anyhow::Res
             assert!(provisional_answer(page).await?.contains(&fix.to_lowercase()), "{fix}");
             assert_eq!(page.element("[name=pause]").await?.value().await?.as_deref(), Some("5s"));
             assert!(page.find_all(By::Css("textarea")).await?.is_empty());
-            for appearance in Appearance::pairwise().into_iter().filter(|it| it.language == language) {
+            for appearance in Appearance::varied().into_iter().filter(|it| it.language == language) {
                 page.browser().emulate(appearance).await?;
                 page.ensure_no_overflow().await?;
                 ensure_accessible(page, &appearance.name()).await?;

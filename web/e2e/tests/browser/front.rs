@@ -7,7 +7,7 @@ use crate::workbench::ensure_in_viewport;
 #[test]
 fn a_first_visitor_sees_a_lock_fail_without_a_click() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
-        for appearance in Appearance::pairwise() {
+        for appearance in Appearance::varied() {
             page.browser().emulate(appearance).await?;
             page.open(&format!("?lang={}#", appearance.language.tag())).await?;
             let expected = if appearance.language == Language::English { "Oversold" } else { "超卖" };

@@ -76,7 +76,7 @@ fn a_level_obeys_the_keyboard_and_keeps_its_focus() -> anyhow::Result<()> {
 #[test]
 fn a_level_fits_every_screen_and_can_be_presented() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
-        for appearance in Appearance::pairwise() {
+        for appearance in Appearance::varied() {
             page.browser().emulate(appearance).await?;
             page.goto("about:blank").await?;
             page.open(&format!("?lang={}#game/redlock", appearance.language.tag())).await?;

@@ -1,6 +1,6 @@
 //! The usual "what if?" questions, answered from the first timeline without the editor, on a laptop and on a phone.
 
-use locklab_e2e::{Appearance, By, ElementQueryable, Language, Page, Size, visit};
+use locklab_e2e::{Appearance, By, ElementQueryable, Language, Page, Size, sample, visit};
 
 use self::Gesture::{Check, Click, Example, Lease, Lock, WhatIf};
 use crate::workbench::ensure_in_viewport;
@@ -133,7 +133,7 @@ fn a_phone_shows_the_picture_and_its_verdict_after_every_tap() -> anyhow::Result
         Click("[data-cell=failover-redlock]"),
         Click("[data-cell=failover-fenced]"),
     ];
-    for language in Language::ALL {
+    for language in sample(Language::ALL) {
         visit(Appearance { size: Size::Phone, language, ..Appearance::default() }, async |page| {
             page.browser().reduce_motion().await?;
             let mut hidden = Vec::new();

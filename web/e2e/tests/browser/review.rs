@@ -16,7 +16,7 @@ fn a_review_can_be_explored_downloaded_and_dropped_back() -> anyhow::Result<()> 
         page.click("button.start").await?;
         page.query(By::Css(".finding")).wait(Duration::from_secs(120), Duration::from_millis(200)).first().await?;
         let headline = page.text_of(".report h1 .error").await?;
-        for appearance in Appearance::pairwise() {
+        for appearance in Appearance::varied() {
             page.browser().emulate(appearance).await?;
             page.ensure_no_overflow().await?;
             ensure_accessible(page, &appearance.name()).await?;

@@ -284,7 +284,7 @@ fn the_picker_filters_scenarios_and_scrolls_to_the_top() -> anyhow::Result<()> {
 #[test]
 fn the_run_view_fits_every_appearance() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
-        for appearance in Appearance::pairwise() {
+        for appearance in Appearance::varied() {
             page.browser().emulate(appearance).await?;
             page.open(&format!("?lang={}", appearance.language.tag())).await?;
             page.select_scenario("tour/paused-seller").await?;

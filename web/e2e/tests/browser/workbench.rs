@@ -1,7 +1,7 @@
 //! The one-screen layout, alone and side by side.
 
 use anyhow::ensure;
-use locklab_e2e::{Appearance, By, Language, Page, Scheme, Size, visit};
+use locklab_e2e::{Appearance, By, Language, Page, Scheme, Size, sample, visit};
 use serde_json::json;
 
 /// Returns the selectors whose element is missing, outside the window or clipped by an ancestor.
@@ -126,7 +126,7 @@ fn each_lock_of_the_short_menu_is_legible_under_each_button() -> anyhow::Result<
         let values = async |selector: &str| page.execute(VALUES, vec![json!(selector)]).await?.convert::<Vec<String>>();
         let (locks, mut illegible) = (values("[name=lock] option:not([value='*'])").await?, Vec::new());
         assert_eq!(locks.len(), 10);
-        for lock in locks {
+        for lock in sample(locks) {
             page.choose("lock", &lock).await?;
             for fault in values(".add-buttons [data-add]:enabled").await? {
                 let name = format!("button-{lock}-{fault}");
