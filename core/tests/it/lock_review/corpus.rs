@@ -80,7 +80,6 @@ fn unreported_harm(report: &ReviewReport) -> Vec<String> {
     omissions
 }
 
-#[expect(clippy::disallowed_methods, reason = "the test reads its inputs from files")]
 fn files(folder: &str) -> BTreeSet<PathBuf> {
     let root = format!("{}/tests/{folder}", env!("CARGO_MANIFEST_DIR"));
     fs::read_dir(root).unwrap().map(|file| file.unwrap().path()).collect()

@@ -3,6 +3,7 @@
 use locklab_core::history::{ClientEvent, EventKind, FaultEvent, History, LockEvent, Outcome};
 use locklab_core::scenario::{Fault, FaultKind, Scenario};
 use locklab_core::simulator::planner::error_times;
+use locklab_core::time::{Span, Time};
 use locklab_core::wire::ClientId;
 use proptest::sample::select;
 use proptest::test_runner::TestRunner;
@@ -12,10 +13,9 @@ use crate::support::{pick, random_inputs, run, scenario};
 const A: ClientId = ClientId(0);
 const UNLOCKS: [&str; 3] = ["unlock", "unlock on=success", "unlock on=error"];
 
-/// The time limit ends a run in which a skipped unlock leaves the watchdog renewing.
 fn program(steps: &[&str], more: &str) -> Scenario {
     let text = format!(
-        "title = 'Errors'\ntime_limit = '1m'\nlock.kind = 'redisson'\nresource.kind = 'ledger'\n[[client]]\nname = 'A'\nsteps = {steps:?}\n{more}"
+        "title = 'Errors'\nlock.kind = 'redisson'\nresource.kind = 'ledger'\n[[client]]\nname = 'A'\nsteps = {steps:?}\n{more}"
     );
     scenario("errors", &text)
 }
@@ -60,6 +60,8 @@ fn an_error_strikes_each_step_and_leaves_only_the_unlocks_that_are_meant_for_it(
         let shapes = vec![vec![a, "lock", b, c, outer, d], vec!["lock", a, "lock", b, c, inner, d, outer, e]];
         let steps = pick(select(shapes), &mut runner);
         let file = program(&steps, pick(select(&["", "[network]\nlatency = '1ms'"][..]), &mut runner));
+        // After a skipped unlock, the watchdog would renew for a long time.
+        let file = Scenario { time_limit: Some(Time::START + Span::from_secs(60)), ..file };
         let plain = run(&file, "redisson").history;
         assert_eq!((effects(&plain), releases(&plain)), expected(&steps, steps.len()), "{steps:?}");
 
