@@ -3,8 +3,8 @@
 //! The output is canonical: a history serializes to the same bytes on every platform, and its digest is the hash of
 //! those bytes. Keys come from the Rust field names, so renaming a field changes the format.
 //!
-//! The parser is half of this crate's machine code. Its functions are `#[inline]`, so that only a crate that reads
-//! histories compiles it. Unlike this crate, those are not optimized in a development build.
+//! The parser expands to much generic code. Its functions are `#[inline]`, so that only a crate that reads histories
+//! compiles it. Unlike this crate, those are not optimized in a development build.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
