@@ -155,25 +155,28 @@ impl LockTable {
 
     /// Returns whether `session` is on a cycle in the wait-for graph. A waiter waits for the holder and for all earlier
     /// waiters.
+    ///
+    /// A session waits for one lock at a time, so the earlier waiters lead only to the same holder, and it is enough to
+    /// follow the holders. That matters because a queue can have hundreds of sessions whose clients have given up.
     pub fn is_deadlocked(&self, session: SessionId) -> bool {
-        let mut reached = vec![session];
-        let mut next = 0;
-        while let Some(from) = reached.get(next).copied() {
-            next += 1;
-            for lock in self.held.values() {
-                let Some(position) = lock.queue.iter().position(|waiter| waiter.session == from) else { continue };
-                let blockers = lock.queue.iter().take(position).map(|waiter| waiter.session).chain([lock.holder]);
-                for blocker in blockers {
-                    if blocker == session {
-                        return true;
-                    }
-                    if !reached.contains(&blocker) {
-                        reached.push(blocker);
-                    }
-                }
+        let mut from = session;
+        // A longer chain has entered a cycle that `session` is not part of.
+        for _ in 0..=self.held.len() {
+            let Some((lock, position)) = self.awaited_by(from) else { return false };
+            if lock.holder == session || lock.queue.range(..position).any(|waiter| waiter.session == session) {
+                return true;
             }
+            from = lock.holder;
         }
         false
+    }
+
+    /// Returns the lock that a session waits for, and the session's position in its queue.
+    fn awaited_by(&self, session: SessionId) -> Option<(&HeldLock, usize)> {
+        self.held.values().find_map(|lock| {
+            let position = lock.queue.iter().position(|waiter| waiter.session == session)?;
+            Some((lock, position))
+        })
     }
 
     pub fn advisory_count(&self, session: SessionId) -> i64 {
@@ -208,5 +211,68 @@ impl HeldLock {
             Scope::Transaction => self.is_transaction_scoped = true,
             Scope::Session => self.depth += 1,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SESSIONS: u32 = 4;
+    const LOCKS: u32 = 3;
+
+    /// Returns the sessions that are on a cycle, from the transitive closure of the whole wait-for graph.
+    fn on_a_cycle(table: &LockTable) -> Vec<SessionId> {
+        let mut edges = std::collections::BTreeSet::new();
+        for lock in table.held.values() {
+            for (position, waiter) in lock.queue.iter().enumerate() {
+                edges.insert((waiter.session, lock.holder));
+                edges.extend(lock.queue.range(..position).map(|earlier| (waiter.session, earlier.session)));
+            }
+        }
+        for via in sessions() {
+            for (from, to) in sessions().flat_map(|from| sessions().map(move |to| (from, to))) {
+                if edges.contains(&(from, via)) && edges.contains(&(via, to)) {
+                    edges.insert((from, to));
+                }
+            }
+        }
+        sessions().filter(|session| edges.contains(&(*session, *session))).collect()
+    }
+
+    fn sessions() -> impl Iterator<Item = SessionId> {
+        (0..SESSIONS).map(SessionId)
+    }
+
+    /// Builds a table from two numbers, whose digits are each lock's holder and the lock that each session asks for.
+    fn table(holders: u32, requests: u32) -> LockTable {
+        let target = |lock: u32| LockTarget::Row(lock.to_string().into(), Datum::Null);
+        let mut table = LockTable::default();
+        for lock in 0..LOCKS {
+            let holder = SessionId(holders / SESSIONS.pow(lock) % SESSIONS);
+            table.try_acquire(&target(lock), holder, Scope::Transaction, None);
+        }
+        for session in sessions() {
+            // The highest digit names a lock that is free, so that session does not wait.
+            let target = target(requests / (LOCKS + 1).pow(session.0) % (LOCKS + 1));
+            if !table.is_free(&target) && !table.try_acquire(&target, session, Scope::Transaction, None) {
+                table.enqueue(&target, session, Scope::Transaction, None);
+            }
+        }
+        table
+    }
+
+    #[test]
+    fn following_the_holders_finds_every_cycle_of_the_wait_for_graph() {
+        let mut deadlocked = 0;
+        for holders in 0..SESSIONS.pow(LOCKS) {
+            for requests in 0..(LOCKS + 1).pow(SESSIONS) {
+                let table = table(holders, requests);
+                let found: Vec<SessionId> = sessions().filter(|session| table.is_deadlocked(*session)).collect();
+                assert_eq!(found, on_a_cycle(&table), "{table:?}");
+                deadlocked += found.len();
+            }
+        }
+        assert!(deadlocked > 0);
     }
 }
