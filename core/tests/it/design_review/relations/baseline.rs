@@ -2,7 +2,7 @@
 
 use locklab_core::api::RunSpec;
 use locklab_core::design_review::{
-    BaselineReport, Change, Condition, DesignJob, DesignRequest, RowOutcome, review_design,
+    BaselineReport, Change, Condition, DesignJob, DesignRequest, RowOutcome, Verdict, review_design,
 };
 use locklab_core::sweep::FailureMode::{self, CrashHolding, CrashMidCall, Error, Pause};
 
@@ -47,7 +47,10 @@ fn a_comparison_is_symmetric_and_agrees_with_plain_reviews() {
         assert_eq!(changes_of(&compare(&renamed_old, &renamed_new, &only)), changes_of(&report), "{context}");
         assert!(report.table.rows.iter().all(|row| row.before.described() != row.after.described()), "{context}");
         let has_other_verdict = report.verdict_before != report.verdict_after;
-        assert!(!has_other_verdict || !report.table.rows.is_empty(), "{context}");
+        // If a design is not judged, the report says why in a sentence, and may have no result to put in a row.
+        let is_unjudged = [report.verdict_before, report.verdict_after].contains(&Verdict::NotJudged);
+        let has_reason = if is_unjudged { !report.doubts.is_empty() } else { !report.table.rows.is_empty() };
+        assert!(!has_other_verdict || has_reason, "{context}");
 
         let [before, after] = [&old, &new].map(|it| {
             review_design(&DesignRequest { only: only.clone(), ..DesignRequest::new(RunSpec::from(it)) }).unwrap()
